@@ -345,6 +345,20 @@ typedef std::map<std::string, std::function<std::string(attempt &)>> handlers;
 namespace detail
 {
 
+inline const char *memory_location()
+{
+	return ":memory:";
+}
+
+/* Replaces the error of cancelling a finished task, which is DTSS_E_NOT_FOUND once the task has left the scheduler's memory. */
+inline void explain_finished(std::uint64_t id, problem &why)
+{
+	if (!why || why.reason != dtss_reason_code(DTSS_REASON_TASK_FINISHED))
+		return;
+	why.code = DTSS_E_STATE;
+	why.text = "task " + std::to_string(id) + " has already finished, so it cannot be cancelled";
+}
+
 inline void ignore(const dtss_answer &)
 {
 }
@@ -1037,6 +1051,12 @@ class core
 		char message[512] = "";
 		int rc;
 
+		if (!check_location(path, o, why))
+			return;
+		if (o.worker.size() > DTSS_NAME_LEN_MAX) {
+			why.set(DTSS_E_INVALID, "options.worker: expected a name of at most 255 bytes");
+			return;
+		}
 		rc = dtss_queue_tags_make(queue_tags.get(), queues.data(), queues.size());
 		if (rc < 0) {
 			why.set(rc, "options.queues: expected at most 32 names of 1 to 255 bytes");
@@ -1070,6 +1090,8 @@ class core
 		const std::string location = string_of(path), setting = app_setting(location, o);
 		const std::size_t prefix = starts_with(location, "shared:") ? std::strlen("shared:") : 0;
 		const bool hosts = o.app_connect != nullptr && prefix == 0 && !is_address(location);
+		const bool in_memory = location == memory_location();
+		const std::string shared_path = in_memory ? std::string() : absolute(location.substr(prefix));
 
 		if (!setting.empty() && o.app_connect == nullptr)
 			why.set(DTSS_E_INVALID,
@@ -1083,14 +1105,14 @@ class core
 			if (cfg.wire != nullptr)
 				cfg.wire->ops->close(cfg.wire);
 			cfg.wire = nullptr;
-			cfg.path = path + prefix;
+			cfg.path = in_memory ? nullptr : path + prefix;
 			if (!open_tls(cfg, o, why))
 				return;
 		}
 		std::uint32_t reason = DTSS_REASON_NONE;
 
 		cfg.reason = &reason;
-		rc = open_node(cfg, hosts ? nullptr : calling_worker(absolute(location.substr(prefix))));
+		rc = open_node(cfg, hosts ? nullptr : calling_worker(shared_path));
 		if (rc < 0) {
 			node_ = nullptr;
 			why.set(rc);
@@ -1106,7 +1128,7 @@ class core
 		if (!hosts) { /* A forked child opens path_ as an ordinary client. */
 			options_.app_connect = nullptr;
 			options_.store_bytes_max = 0;
-			path_ = absolute(location.substr(prefix));
+			path_ = shared_path;
 		}
 		signal_mask blocked;
 
@@ -1489,6 +1511,33 @@ class core
 	static bool is_address(const std::string &path)
 	{
 		return starts_with(path, "dtss://") || starts_with(path, "http://") || uses_tls(path);
+	}
+
+	/* Returns false if the location is a mistake. Only a custom store needs none. */
+	static bool check_location(const char *path, const options &o, problem &why)
+	{
+		const std::string location = string_of(path);
+
+		if (location.empty() && o.store == nullptr)
+			why.set(DTSS_E_INVALID,
+				"the path is null or empty; expected a file, dtss://HOST:PORT, or \":memory:\" "
+				"for a node that loses its tasks when it is closed");
+		else if (lacks_scheme(location) && app_setting(location, options()).empty())
+			why.set(DTSS_E_INVALID, "the path \"" + location + "\" has no scheme; write dtss://" +
+							location + ", or ./" + location + " for a file");
+		return !why;
+	}
+
+	/* Returns true for HOST:PORT, and for a list that ends with it. */
+	static bool lacks_scheme(std::string location)
+	{
+		if (!location.empty() && location.back() == '/')
+			location.pop_back();
+		const std::size_t colon = location.find_last_not_of("0123456789");
+		const bool has_port = colon != std::string::npos && location[colon] == ':' &&
+				      colon + 1 < location.size();
+
+		return has_port && location.find('/') == std::string::npos;
 	}
 
 	static void close_parts(const options *o)
@@ -2640,7 +2689,16 @@ class node
 		dtss_request request = dtss_request();
 		auto take = [&id](const dtss_answer &answer) { id = answer.u.retry.v; };
 
-		(void)latest(id, why);
+		const std::uint64_t given = id;
+		const task_info end = latest(id, why);
+
+		if (!why && id != given && end.ok() && end.retried_by == 0) {
+			why.set(DTSS_E_STATE);
+			why.reason = dtss_reason_code(DTSS_REASON_TASK_SUCCEEDED);
+			why.text = "task " + std::to_string(given) +
+				   " has already been retried, and has succeeded as task " + std::to_string(id) +
+				   "; to run it once more, retry that task";
+		}
 		request.type = DTSS_REQUEST_RETRY;
 		request.u.task.v = id;
 		if (!why)
@@ -2802,6 +2860,7 @@ class node
 		request.u.task.v = id;
 		if (!why)
 			ask(request, detail::ignore, why);
+		detail::explain_finished(id, why);
 	}
 
 	/* Any request of dtss_node_request(3). take sees the answer, unless it is a refusal, and calls nothing on the node. */
@@ -3466,9 +3525,9 @@ class events
 	bool closing_ = false;
 };
 
-/* path: a file that programs share, "dtss://HOST:PORT", a cluster as in "dtss://a:8080,b:8080", or NULL: in memory, for this
+/* path: a file that programs share, "dtss://HOST:PORT", a cluster as in "dtss://a:8080,b:8080", or ":memory:", for this
  * process alone. See dtss_sharing(7). With dtss::in_process(), a file belongs to this process, and "postgres:CONNINFO" makes the
- * process a member of a cluster. */
+ * process a member of a cluster. A path that is null or empty, as from a missing setting, is an error. */
 inline node open(const char *path, const options &o, problem &why)
 {
 	node n;
@@ -3481,8 +3540,14 @@ inline node open(const char *path, const options &o, problem &why)
 	return n;
 }
 
+/* The literal nullptr cannot come from a setting. It selects options.store, or else memory. */
+inline node open(std::nullptr_t, const options &o, problem &why)
+{
+	return open(o.store != nullptr ? nullptr : detail::memory_location(), o, why);
+}
+
 #ifdef DTSS_EXCEPTIONS
-inline node open(const char *path = nullptr, const options &o = options())
+inline node open(const char *path, const options &o = options())
 {
 	problem why;
 	node n = open(path, o, why);
@@ -3490,6 +3555,10 @@ inline node open(const char *path = nullptr, const options &o = options())
 	if (why)
 		throw error(why);
 	return n;
+}
+inline node open(std::nullptr_t = nullptr, const options &o = options())
+{
+	return open(o.store != nullptr ? nullptr : detail::memory_location(), o);
 }
 inline node open(const std::string &path, const options &o = options())
 {

@@ -163,7 +163,7 @@ func answered(r *reader) (*reader, error) {
 	}
 	field, expected := r.text(), r.text()
 	cell := field == "cell" && expected != "" && result != ErrDenied.Code
-	if cell || (result == ErrDenied.Code && expected != "") {
+	if cell || field == "dependents" || (result == ErrDenied.Code && expected != "") {
 		field = "" // The text is a sentence.
 	} else if field != "" && expected != "" {
 		field += ": expected "

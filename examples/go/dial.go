@@ -12,6 +12,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"syscall"
 	"time"
@@ -57,6 +58,27 @@ func usesTLS(path string) bool {
 // embed begins a scheduler in this process; nil: it was built without one.
 var embed func() (net.Conn, error)
 
+// memory is the path of an in-memory scheduler.
+const memory = ":memory:"
+
+var hostAndPort = regexp.MustCompile(`^[^/]*:[0-9]+/?$`)
+
+// storeOf checks the path that was passed to Open. It returns "" for an in-memory scheduler, and any other path unchanged.
+func storeOf(path string) (string, error) {
+	switch {
+	case path == "":
+		return "", fail(ErrInvalid.Code, "path is empty; expected a file, dtss://HOST:PORT, or %q for a scheduler that loses "+
+			"its tasks when the process exits", memory)
+	case path == memory && embed == nil:
+		return "", fail(ErrInvalid.Code, "the path %q requires the build tag dtss_embed", memory)
+	case path == memory:
+		return "", nil
+	case hostAndPort.MatchString(path):
+		return "", fail(ErrInvalid.Code, "path %q has no scheme; write dtss://%s, or ./%s for a file", path, path, path)
+	}
+	return path, nil
+}
+
 // dialWithToken is dial for a store that may have tokens. Only HTTP can carry one.
 func dialWithToken(ctx context.Context, path, token string) (*wire, error) {
 	w, err := dial(ctx, path)
@@ -77,15 +99,12 @@ func dialWithToken(ctx context.Context, path, token string) (*wire, error) {
 
 // dial goes to the socket beside a file, and starts who serves it when nobody does.
 func dial(ctx context.Context, path string) (*wire, error) {
-	if path == "" && embed != nil {
+	if path == "" {
 		conn, err := embed()
 		if err != nil {
 			return nil, err
 		}
 		return &wire{Conn: conn, in: bufio.NewReaderSize(conn, readSize)}, nil
-	}
-	if path == "" {
-		return nil, fail(-2, "path: expected a file or dtss://HOST:PORT; an empty path (in-memory) requires the build tag dtss_embed")
 	}
 	w, err := dialFile(ctx, path)
 	for starts := 0; errors.Is(err, ErrNotFound) && starts < startsMax; starts++ {

@@ -12,8 +12,8 @@ import (
 )
 
 func TestInMemoryEachHasItsOwn(t *testing.T) {
-	ctx, a := join(t, "")
-	_, b := join(t, "")
+	ctx, a := join(t, ":memory:")
+	_, b := join(t, ":memory:")
 	id := submit(ctx, t, a, Task{Name: "a"})
 	if _, err := b.Get(ctx, id); !errors.Is(err, ErrNotFound) {
 		t.Error(err)
@@ -21,7 +21,7 @@ func TestInMemoryEachHasItsOwn(t *testing.T) {
 }
 
 func TestInMemoryItWorks(t *testing.T) {
-	ctx, j := join(t, "")
+	ctx, j := join(t, ":memory:")
 	go j.Work(ctx, 4, Func(func(ctx context.Context, n int) (int, error) { return n * n, nil }))
 	var all sync.WaitGroup
 	for n := 0; n < 200; n++ {
@@ -38,7 +38,7 @@ func TestInMemoryItWorks(t *testing.T) {
 
 // More than is sent at a time, in both directions.
 func TestInMemoryMuchPasses(t *testing.T) {
-	ctx, j := join(t, "")
+	ctx, j := join(t, ":memory:")
 	go j.Work(ctx, 4, func(ctx context.Context, a *Attempt) ([]byte, error) { return a.Payload[:60000], nil })
 	tasks := make([]Task, 40)
 	for i := range tasks {

@@ -70,7 +70,8 @@ type Options struct {
 	Prefetch int
 }
 
-// Open connects to a scheduler. The path is a store file, "dtss://HOST:PORT", "dtsss://HOST:PORT" for TLS, or empty.
+// Open connects to a scheduler. The path is a store file, "dtss://HOST:PORT", "dtsss://HOST:PORT" for TLS, or ":memory:".
+// An empty path, as from a missing setting, is an error, and so is HOST:PORT without a scheme.
 //
 // For a cluster, list its schedulers, as in "dtss://a:8080,b:8080,c:8080". Jobs follows the leader. Open fails if none
 // of them is running, unless you set Options.AllowOffline.
@@ -78,8 +79,8 @@ type Options struct {
 // For a file, Open starts dtssd if no scheduler is serving the file yet. If the scheduler becomes unavailable later, calls
 // wait until it is back.
 //
-// An empty path creates an in-memory scheduler that only the returned Jobs can use. This requires libdtss and the build
-// tag dtss_embed.
+// ":memory:" creates an in-memory scheduler that only the returned Jobs can use. This requires libdtss and the build tag
+// dtss_embed.
 func Open(ctx context.Context, path string) (*Jobs, error) {
 	return Options{}.Open(ctx, path)
 }
@@ -535,7 +536,8 @@ func (j *Jobs) Output(ctx context.Context, id uint64, stream uint32) ([]byte, er
 	}
 }
 
-// Cancel cancels a task. If the task is running, its worker is told to stop it.
+// Cancel cancels a task. If the task is running, its worker is told to stop it. If it has finished, the error is ErrState
+// with the Reason "task_finished".
 func (j *Jobs) Cancel(ctx context.Context, id uint64) error {
 	j, err := j.acting(ctx)
 	if err != nil {
@@ -545,5 +547,5 @@ func (j *Jobs) Cancel(ctx context.Context, id uint64) error {
 	if err == nil {
 		_, err = j.ask(ctx, askCancel, func(w *writer) { w.u64(v.ID) })
 	}
-	return err
+	return explainFinished(err, v.Info, "cancelled")
 }

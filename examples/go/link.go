@@ -38,7 +38,7 @@ type Jobs struct {
 	done      chan struct{} // it was closed
 	gone      chan struct{} // nothing of it runs any more
 	cells     sync.Map      // for SubmitTx: the queueCells by the name of a queue
-	unnamed   sync.Map      // the first call of Schedule without a Name, by the name of its task
+	schedules sync.Map      // the scheduleDefinition of each schedule that has the name of its task
 	writing   sync.Mutex    // keeps the bytes in order; it is taken before mu
 
 	mu       sync.Mutex
@@ -110,6 +110,13 @@ func (o Options) Open(ctx context.Context, path string) (*Jobs, error) {
 	if strings.ContainsAny(o.Token, "\r\n") {
 		return nil, fail(-2, "the token must not contain a line break")
 	}
+	if err := o.checkWorker(); err != nil {
+		return nil, err
+	}
+	path, err := storeOf(path)
+	if err != nil {
+		return nil, err
+	}
 	tags, err := queueTags(o.Queues)
 	if err == nil {
 		err = o.resolveTLS(path)
@@ -137,6 +144,14 @@ func (o Options) Open(ctx context.Context, path string) (*Jobs, error) {
 	}
 	go j.keep(w)
 	return j, nil
+}
+
+// checkWorker rejects a name that the scheduler could not decode, and would report as data of a newer version.
+func (o Options) checkWorker() error {
+	if len(o.Worker) > nameMax {
+		return fail(ErrInvalid.Code, "Worker has %d bytes, but a name can have at most %d", len(o.Worker), nameMax)
+	}
+	return checkNUL("Worker", o.Worker)
 }
 
 func later(again time.Duration) time.Duration {

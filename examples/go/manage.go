@@ -4,6 +4,7 @@ package dtss
 
 import (
 	"context"
+	"errors"
 	"sort"
 	"time"
 )
@@ -248,7 +249,7 @@ func encodeSelection(w *writer, cell *uint8, isPartial bool, key string) {
 }
 
 // Retry submits a finished task again, and returns the ID of the new task. Dependents that were skipped because of the old
-// task are submitted again too.
+// task are submitted again too. If an earlier retry has repaired the task, the error is ErrState with the Reason "task_succeeded".
 func (j *Jobs) Retry(ctx context.Context, id uint64) (uint64, error) {
 	j, err := j.acting(ctx)
 	if err != nil {
@@ -257,6 +258,10 @@ func (j *Jobs) Retry(ctx context.Context, id uint64) (uint64, error) {
 	v, err := j.latest(ctx, id)
 	if err != nil {
 		return 0, err
+	}
+	if v.ID != id && v.State == Succeeded && v.RetriedBy == 0 {
+		return 0, fail(ErrState.Code, "task %d has already been retried, and has succeeded as task %d; to run it once more, "+
+			"retry task %d", id, v.ID, v.ID).because("task_succeeded")
 	}
 	r, err := j.ask(ctx, askRetry, func(w *writer) { w.u64(v.ID) })
 	if err != nil {
@@ -276,37 +281,36 @@ func (j *Jobs) Promote(ctx context.Context, id uint64) error {
 	if err == nil {
 		_, err = j.ask(ctx, askPromote, func(w *writer) { w.u64(v.ID) })
 	}
-	return err
+	return explainFinished(err, v.Info, "promoted")
 }
 
-// Remove deletes a finished task with its result and output, like "dtss rm", and the retries that Get follows from it. The
-// task's Key stays in use. The error is ErrState if the task is unfinished, and ErrConflict if a dependent still needs it.
+// explainFinished replaces the error about a finished task. The scheduler reports ErrNotFound once the task has left its memory.
+func explainFinished(err error, task Info, action string) error {
+	var refusal *Error
+	if !errors.As(err, &refusal) || (refusal.Code != ErrNotFound.Code && refusal.Code != ErrState.Code) {
+		return err
+	}
+	if task.State < Succeeded && refusal.Reason != "task_finished" {
+		return err
+	}
+	return fail(ErrState.Code, "task %d has already finished, so it cannot be %s", task.ID, action).because("task_finished")
+}
+
+// Remove deletes a finished task with its result and output, like "dtss rm". Its retries stay, and its Key stays in use.
+// The error is ErrState if the task is unfinished, and ErrConflict if a dependent still needs it.
 func (j *Jobs) Remove(ctx context.Context, id uint64) error {
 	j, err := j.acting(ctx)
 	if err != nil {
 		return err
 	}
-	last, err := j.latest(ctx, id)
+	v, err := j.view(ctx, id)
 	if err != nil {
 		return err
 	}
-	if last.State < Succeeded {
-		return fail(ErrState.Code, "task %d is %s; only a finished task can be removed, so cancel it first", last.ID,
-			last.State).because("task_unfinished")
+	if v.State < Succeeded {
+		return fail(ErrState.Code, "task %d is %s; only a finished task can be removed, so cancel it first", id,
+			v.State).because("task_unfinished")
 	}
-	ids := []uint64{id}
-	for id != last.ID {
-		v, err := j.view(ctx, id)
-		if err != nil {
-			return err
-		}
-		id = v.RetriedBy
-		ids = append(ids, id)
-	}
-	for i := len(ids) - 1; i >= 0; i-- { // If a removal fails, the caller's ID still leads to the remaining tasks.
-		if _, err := j.ask(ctx, askRemove, func(w *writer) { w.u64(ids[i]) }); err != nil {
-			return err
-		}
-	}
-	return nil
+	_, err = j.ask(ctx, askRemove, func(w *writer) { w.u64(id) })
+	return err
 }

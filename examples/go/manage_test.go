@@ -73,14 +73,16 @@ func TestFindReturnsTheNewestTaskWithAKey(t *testing.T) {
 	}
 }
 
-func TestRemoveDeletesAFinishedTaskAndItsRetries(t *testing.T) {
+func TestRemoveDeletesAFinishedTaskButNotItsRetry(t *testing.T) {
 	ctx, j := join(t, newStore(t))
 	id := cancelled(ctx, t, j, Task{Name: "a"})
 	retry, err := j.Retry(ctx, id)
 	must(t, err)
-	expectError(t, "an unfinished retry", j.Remove(ctx, id), ErrState)
+	expectError(t, "an unfinished retry", j.Remove(ctx, retry), ErrState)
 	must(t, j.Cancel(ctx, id))
 	must(t, j.Remove(ctx, id))
+	must(t, errorOf(j.Get(ctx, retry)))
+	must(t, j.Remove(ctx, retry))
 	for _, gone := range []uint64{id, retry} {
 		expectError(t, "Get", errorOf(j.Get(ctx, gone)), ErrNotFound)
 		expectError(t, "a second Remove", j.Remove(ctx, gone), ErrNotFound)

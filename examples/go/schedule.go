@@ -20,14 +20,15 @@ type Schedule struct {
 	Task Task
 }
 
+// A scheduleDefinition is a Schedule in a form that can be compared.
+type scheduleDefinition struct{ when, zone, spec string }
+
 // Schedule creates the schedule, or replaces the one of that name. You can call it at every start of your program.
+// A schedule without a Name does not replace a different one that this Jobs has created; the error is ErrConflict.
 func (j *Jobs) Schedule(ctx context.Context, s Schedule) error {
-	if s.Name == "" {
+	isNamed := s.Name != ""
+	if !isNamed {
 		s.Name = s.Task.Name
-		call := [...]string{s.When, s.Zone, s.Task.Queue, string(s.Task.Payload)}
-		if first, _ := j.unnamed.LoadOrStore(s.Name, call); first != call {
-			warnOnce("a second schedule of the task %q replaces the first; to keep both, give each a Name", s.Name)
-		}
 	}
 	s.Task.Strict = s.Task.Strict || (j != nil && j.options.Strict)
 	if err := s.Task.checkPayload(); err != nil {
@@ -56,6 +57,16 @@ func (j *Jobs) Schedule(ctx context.Context, s Schedule) error {
 	if len(warnings) > 0 && s.Task.Strict {
 		return fail(ErrInvalid.Code, "strict: %s", warnings[0].Message).because(warnings[0].Code)
 	}
+	definition := scheduleDefinition{s.When, s.Zone, string(spec)}
+	isFirst := false
+	if !isNamed {
+		earlier, exists := j.schedules.LoadOrStore(s.Name, definition)
+		if earlier != definition {
+			return fail(ErrConflict.Code, "Schedule: a second schedule of the task %q would replace the first; give it its own "+
+				"Name, or set Name to %q to replace the first", s.Name, s.Name)
+		}
+		isFirst = !exists
+	}
 	r, err := j.askSchedule(ctx, schedulePut, s.Name, thing(kindSchedule, 2, func(w *writer) {
 		w.text(s.Name)
 		for _, text := range []string{s.When, "", s.Zone, ""} { // when, signal, zone, except
@@ -65,16 +76,23 @@ func (j *Jobs) Schedule(ctx context.Context, s Schedule) error {
 		w.u32(uint32(len(spec)))
 		w.b = append(w.b, spec...)
 	}))
-	if err == nil {
-		decodeSchedules(r)
-		j.reportWarnings(ctx, r, warnings...)
+	if err != nil {
+		if isFirst {
+			j.schedules.Delete(s.Name)
+		}
+		return err
 	}
-	return err
+	if s.Name == s.Task.Name {
+		j.schedules.Store(s.Name, definition)
+	}
+	decodeSchedules(r)
+	j.reportWarnings(ctx, r, warnings...)
+	return nil
 }
 
 // Unschedule removes a schedule. Tasks that it has submitted are not affected.
 func (j *Jobs) Unschedule(ctx context.Context, name string) error {
-	j.unnamed.Delete(name)
+	j.schedules.Delete(name)
 	_, err := j.askSchedule(ctx, scheduleRemove, name, nil)
 	return err
 }

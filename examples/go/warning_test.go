@@ -107,15 +107,3 @@ func TestAUniqueTaskThatSubmitsItselfWarns(t *testing.T) {
 		t.Error("no warning")
 	}
 }
-
-func TestASecondScheduleWithoutANameWarns(t *testing.T) {
-	const text = `a second schedule of the task "sweep" replaces the first; to keep both, give each a Name`
-	ctx, j := join(t, filepath.Join(t.TempDir(), "jobs.db"))
-	warned.Delete(text)
-	for _, region := range []string{"eu", "eu", "us"} {
-		must(t, j.Schedule(ctx, Schedule{When: "@hourly", Task: Task{Name: "sweep", Payload: []byte(region)}}))
-		if _, found := warned.Load(text); found != (region == "us") {
-			t.Error(region, found)
-		}
-	}
-}

@@ -21,6 +21,7 @@ import os
 from typing import TYPE_CHECKING, Optional, Union
 
 from . import _declared, _job, _task
+from ._access import MEMORY
 from ._attempt import Attempt, current, progress
 from ._control import Fatal, Retry, Snooze, SoftTimeout
 from ._convert import register_type
@@ -53,7 +54,7 @@ for _module in _job, _task:
     vars(_module)["Queue"] = Queue  # They cannot import it, but typing.get_type_hints() looks for it there.
 
 
-def open(path: Union[str, os.PathLike[str], None] = None, *, token: Optional[str] = None,
+def open(path: Union[str, os.PathLike[str], None] = MEMORY, *, token: Optional[str] = None,
          queue: str = "default", schema: str = "dtss", ca: File = None, client_cert: File = None,
          client_key: File = None, submit_timeout: Duration = PATIENCE_S, strict: bool = False,
          inline: bool = False, ignore_timeouts: bool = False) -> Queue:
@@ -61,7 +62,8 @@ def open(path: Union[str, os.PathLike[str], None] = None, *, token: Optional[str
     Open a job queue.
 
     path   a store file that processes on this host share, "dtss://HOST:PORT" for a remote scheduler,
-           "dtsss://HOST:PORT" for one with TLS, or None for an in-memory queue that only this process can use
+           "dtsss://HOST:PORT" for one with TLS, or ":memory:" for a queue that only this process can use.
+           None, as from a missing setting, is an error unless the queue is inline.
     token  bearer token for the scheduler (default: $DTSS_TOKEN)
     queue  name of the queue that jobs are submitted to
     schema name of the schema of a PostgreSQL store; only tx= needs it

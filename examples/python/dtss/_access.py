@@ -1,9 +1,12 @@
 # SPDX-License-Identifier: MIT
-"""The addresses of remote schedulers, and the credentials for them."""
+"""The locations of stores and remote schedulers, and the credentials for them."""
 from __future__ import annotations
 
 import os
+import re
 from typing import TYPE_CHECKING, List, NamedTuple, Optional, Union
+
+from ._exceptions import Error
 
 if TYPE_CHECKING:
     import ssl
@@ -12,6 +15,8 @@ if TYPE_CHECKING:
 
 TLS_SCHEMES = ("dtsss://", "https://")
 SCHEMES = ("dtss://", "http://", *TLS_SCHEMES)
+MEMORY = ":memory:"
+HOST_AND_PORT = re.compile("[^/]*:[0-9]+/?")
 
 
 def is_remote(path: Optional[str]) -> bool:
@@ -20,6 +25,26 @@ def is_remote(path: Optional[str]) -> bool:
 
 def uses_tls(path: Optional[str]) -> bool:
     return path is not None and path.startswith(TLS_SCHEMES)
+
+
+def store_of(path: Optional[str], is_inline: bool) -> Optional[str]:
+    """
+    Return a scheduler's address, the absolute path of a store file, or None for a queue in memory.
+
+    Raises Error for a location that is a mistake. An inline queue opens no store, so it may lack one.
+    """
+    if path == MEMORY or (path is None and is_inline):
+        return None
+    if not path:
+        raise Error(f'path={path!r}: expected a file path, dtss://HOST:PORT, or "{MEMORY}" for a queue that loses '
+                    "its jobs when the process exits; if the path comes from a setting, that setting is missing")
+    if is_remote(path):
+        return path
+    if "://" in path:
+        raise Error(f"{path!r}: expected a file path, dtss://HOST:PORT or dtsss://HOST:PORT")
+    if HOST_AND_PORT.fullmatch(path):
+        raise Error(f"path={path!r}: the address has no scheme; write dtss://{path}, or ./{path} for a file")
+    return os.path.realpath(path)  # It stays the same store when the program changes its directory.
 
 
 def hosts(path: str) -> List[str]:

@@ -201,6 +201,13 @@ def workers(hub: Hub) -> List[WorkerInfo]:
     return from_all_cells(lambda missing: hub.worker_list(missing, _worker), "workers")
 
 
+def filter_text(option: str, value: Any) -> bytes:
+    """Encode the value of a filter. The scheduler would take an empty one for no filter, and select everything."""
+    if not _options.text(option, value):
+        raise ValueError(f"{option}='': expected a string that is not empty")
+    return str.encode(value, errors="surrogateescape")
+
+
 def find(connect: Callable[[], ContextManager[Hub]], state: Union[str, Sequence[str], None], queue: Optional[str],
          name: Optional[str], labels: Optional[Mapping[str, str]], before: Optional[int], limit: int,
          cell: Optional[int], retried: Optional[bool], key: Optional[bytes] = None) -> List[JobInfo]:
@@ -214,11 +221,11 @@ def find(connect: Callable[[], ContextManager[Hub]], state: Union[str, Sequence[
         if each not in STATES:
             raise ValueError(f"state={state!r}: expected one or more of {', '.join(STATES)}")
         query.states |= 1 << STATES[each]
-    query.queue = None if queue is None else _options.text("queue", queue).encode()
-    query.name = None if name is None else _options.text("task", name).encode()
+    query.queue = None if queue is None else filter_text("queue", queue)
+    query.name = None if name is None else filter_text("task", name)
     wanted = _options.pairs("labels", {} if labels is None else labels).items()
     for label, value in wanted:
-        query.label_name, query.label_value = label.encode(), value.encode()
+        query.label_name, query.label_value = filter_text("the name of a label", label), value.encode()
     if before is not None and (not isinstance(before, int) or not 1 <= before < 2 ** 53):
         raise ValueError(f"before={before!r}: expected the ID of a job")
     if cell is not None and (type(cell) is not int or not 0 <= cell <= 255):

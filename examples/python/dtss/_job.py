@@ -177,38 +177,37 @@ class Job(Generic[R]):
         """
         Submit a finished job again, like `dtss retry`, and return the new job. Skipped dependents run again too.
 
-        If an earlier retry has replaced the job, this repeats that retry, even if it has succeeded.
+        If the job did not succeed, and a retry from another handle has since succeeded, this raises Refused.
         """
         view = self._view()
         if not view.ended:
             advice = "; promote() ends its delay or backoff" if view.state == "delayed" else ""
             raise Refused(because(c.DTSS_E_STATE, "task_unfinished"),
                           f"{self} is {view.state}; only a finished job can be retried{advice}")
+        is_repaired = view.id != self.id and view.state == "succeeded"
+        if is_repaired and not view.retried_by and not self._has_retried:
+            raise Refused(because(c.DTSS_E_STATE, "task_succeeded"),
+                          f"{self} has already been retried, and has succeeded as job {view.id}; to skip such jobs, "
+                          f"list them with jobs(retried=False), and to run it once more, retry job {view.id}")
         id = self.queue._hub.retry(view.id)
-        repeats_repair = view.id != self.id and view.state == "succeeded" and not view.retried_by
-        if repeats_repair and not self._has_retried:
-            log.warning("dtss: %s had already been retried and has succeeded as job %d, which retry() repeats as job "
-                        "%d; to skip such jobs, list them with jobs(retried=False)", self, view.id, id)
         self._has_retried = True
         return Job(self.queue, id, self._raw, shape=self._shape, policy=self._policy)
 
     def remove(self) -> None:
         """
-        Remove the finished job with its result and output, like `dtss rm`, and the retries that this handle follows.
+        Remove the finished job with its result and output, like `dtss rm`. Its retries stay.
 
         Raises Refused if the job has not finished, or if a dependent still needs it. Its idempotency key stays in use.
         """
+        id = self.id
         with self.queue._bounded_hub() as hub:
-            latest = self._latest(self.id, until=time.monotonic() + time_left(self.queue.submit_timeout))
-            ids = [self.id]
-            while ids[-1] != latest.id and (retry := hub.task(ids[-1]).retried_by):
-                ids.append(retry)
-        if not latest.ended:
+            self._latest(id, until=time.monotonic() + time_left(self.queue.submit_timeout))  # checks the store
+            view = hub.task(id)
+        if not view.ended:
             raise Refused(because(c.DTSS_E_STATE, "task_unfinished"),
-                          f"{self} is {latest.state}; only a finished job can be removed, so cancel it first")
-        for id in reversed(ids):  # If a removal fails, the handle still finds the rest.
-            with self.queue._bounded_hub(is_change=True) as hub:
-                hub.remove(id)
+                          f"{self} is {view.state}; only a finished job can be removed, so cancel it first")
+        with self.queue._bounded_hub(is_change=True) as hub:
+            hub.remove(id)
 
     async def aremove(self) -> None:
         """Like remove(), for use in asyncio code."""
@@ -216,7 +215,14 @@ class Job(Generic[R]):
 
     def promote(self) -> None:
         """End the job's delay or backoff, like `dtss promote`. Raises Refused if the job is not delayed."""
-        self.queue._hub.promote(self._view().id)
+        view = self._view()
+        try:
+            self.queue._hub.promote(view.id)
+        except Refused as error:
+            if not (view.ended and error.code in (c.DTSS_E_NOT_FOUND, c.DTSS_E_STATE)):
+                raise
+            raise Refused(because(c.DTSS_E_STATE, "task_finished"),
+                          f"{self} has already finished, so it cannot be promoted") from None
 
     def info(self) -> JobInfo:
         """Return the job's state, times, progress, labels and headers."""

@@ -7,7 +7,7 @@ from typing import Any, Dict, List, NamedTuple, Optional
 
 from . import _declared as c
 from . import _options
-from ._info import from_all_cells
+from ._info import filter_text, from_all_cells
 from ._native import Hub
 
 FIELDS = {"paused": c.DTSS_SHARE_PAUSED, "concurrency": c.DTSS_SHARE_CONCURRENCY, "rate": c.DTSS_SHARE_RATE,
@@ -76,7 +76,7 @@ def queues(hub: Hub) -> List[QueueInfo]:
 
 def limits(hub: Hub, key: Optional[str]) -> List[LimitInfo]:
     def read(missing: Any) -> List[LimitInfo]:
-        query = c.dtss_limit_query(ctypes.sizeof(c.dtss_limit_query), _bytes("key", key))
+        query = c.dtss_limit_query(ctypes.sizeof(c.dtss_limit_query), None if key is None else filter_text("key", key))
         found, more = hub.limit_list(query, missing, _limit)
         while more and found:
             query.after_key, query.after_owner = _bytes("key", found[-1].key), _bytes("owner", found[-1].owner)

@@ -15,7 +15,7 @@ from typing import (TYPE_CHECKING, Any, Callable, Coroutine, Counter, Dict, Iter
 
 from . import _declared as c
 from . import _container, _info, _inputs, _limits, _options, _schedule, _steps, _stored_schedules
-from ._access import Files, is_remote, uses_tls
+from ._access import MEMORY, Files, is_remote, store_of, uses_tls
 from ._attempt import current, log, waiter
 from ._call import RawShape, Shape, is_interactive, name_of
 from ._exceptions import Error, Refused, Unavailable
@@ -63,7 +63,7 @@ class Queue:
 
     _declare_command = "python3 -m dtss declare MODULE:QUEUE"
 
-    def __init__(self, path: Optional[str] = None, token: Optional[str] = None, name: str = "default",
+    def __init__(self, path: Optional[str] = MEMORY, token: Optional[str] = None, name: str = "default",
                  schema: str = "dtss", ca: File = None, client_cert: File = None, client_key: File = None,
                  submit_timeout: Duration = PATIENCE_S, strict: bool = False, inline: bool = False,
                  ignore_timeouts: bool = False) -> None:
@@ -75,10 +75,7 @@ class Queue:
             raise Error(f"{path!r}: ca=, client_cert= and client_key= need a dtsss:// or https:// address")
         if token is not None and not ("\n" not in token and "\r" not in token and len(token.encode()) < TOKEN_MAX):
             raise Error(f"token: expected one line of less than {TOKEN_MAX} bytes; strip() a token from a file")
-        if path is not None and not is_remote(path):
-            if not path or "://" in path:
-                raise Error(f"{path!r}: expected a file path, dtss://HOST:PORT or dtsss://HOST:PORT")
-            path = os.path.realpath(path)  # It stays the same store when the program changes its directory.
+        path = store_of(path, inline)
         self._store_path = path  # An inline queue does not use it.
         self.path, self.token, self.name = None if inline else path, token, name
         self._files = Files.of(ca, client_cert, client_key) if uses_tls(path) else Files()
@@ -513,7 +510,7 @@ class Queue:
 
         The scheduler searches its jobs from the newest on, so keep a job's ID if you look the job up often.
         """
-        encoded, name = _options.text("key", key).encode(), task.name if isinstance(task, Task) else task
+        encoded, name = _info.filter_text("key", key), task.name if isinstance(task, Task) else task
         found = _info.find(self._bounded_hub, None, queue, name, None, None, 1, None, None, encoded)
         if not found:
             return None

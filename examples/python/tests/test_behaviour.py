@@ -15,7 +15,7 @@ FINISHED = ("succeeded", "failed", "cancelled", "skipped")
 @pytest.fixture(params=["inline", "memory", "process"])
 def app(request, place):
     mode = request.param
-    with closing(dtss.open("jobs.db" if mode == "process" else None, inline=mode == "inline")) as q:
+    with closing(dtss.open("jobs.db" if mode == "process" else ":memory:", inline=mode == "inline")) as q:
         made = behaviour_app.define(q)
         if mode == "process":
             place.begin(behaviour_app.__file__)
@@ -120,15 +120,16 @@ def test_a_running_job_cannot_be_removed(app):
     assert job.result() == "task_unfinished"
 
 
-def test_removing_a_job_removes_the_retries_that_it_follows(app):
+def test_removing_a_job_keeps_its_retries(app):
     failed, succeeded = app.needs.submit("file"), app.flaky.submit(0)
+    retries = []
     for job in failed, failed, succeeded:
         app.settle()
-        repeated = job.retry()
+        retries.insert(0, job.retry().id)
     app.settle()
     failed.remove()
     succeeded.remove()
-    assert [each.id for each in app.q.jobs()] == [repeated.id]
+    assert [each.id for each in app.q.jobs()] == retries
 
 
 def test_a_job_stays_while_its_dependent_can_be_retried(app):
@@ -151,6 +152,6 @@ def test_find_job_returns_the_newest_job_with_the_key(app):
     assert app.q.find_job("k").id == jobs[2].id
     assert app.q.find_job("k", queue="default").id == app.q.find_job("k", task=app.flaky).id == jobs[1].id
     assert app.q.find_job("k", task="flaky").result() == 1
-    assert app.q.find_job("K") is None and app.q.find_job("") is None
+    assert app.q.find_job("K") is None
     with pytest.raises((TypeError, ValueError), match="key=None"):
         app.q.find_job(None)

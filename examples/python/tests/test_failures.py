@@ -95,7 +95,7 @@ def flaky():
     return define
 
 
-def test_the_loop_of_the_manual_repairs_each_job_once(any_store, flaky, caplog):
+def test_the_loop_of_the_manual_repairs_each_job_once(any_store, flaky):
     q, task = any_store, flaky(any_store)
     loop, = re.findall(r"^(last = None\n.*?)^\.Ed", PAGE.read_text(), re.S | re.M)
     task.submit_many([(number,) for number in range(130)])
@@ -103,7 +103,7 @@ def test_the_loop_of_the_manual_repairs_each_job_once(any_store, flaky, caplog):
         q.work(until_idle=True)
         exec(loop, {"q": q})
     q.work(until_idle=True)
-    assert sorted(task.effects) == list(range(130)) and "already been retried" not in caplog.text
+    assert sorted(task.effects) == list(range(130))
 
 
 def test_jobs_are_selected_by_whether_they_were_retried(any_store, flaky):
@@ -117,14 +117,14 @@ def test_jobs_are_selected_by_whether_they_were_retried(any_store, flaky):
         q.jobs(retried="no")
 
 
-def test_repeating_a_job_that_another_handle_has_repaired_logs_a_warning(memory, flaky, caplog):
+def test_repeating_a_job_that_another_handle_has_repaired_is_refused(memory, flaky):
     task = flaky(memory)
     own, other = task.submit(1), task.submit(2)
     memory.work(until_idle=True)
     own.retry(), other.retry()
     memory.work(until_idle=True)
     own.retry()
-    assert "already been retried" not in caplog.text
-    assert [memory.job(2).retry().id for _ in range(2)] == [6, 6]  # The second call repeats nothing.
-    assert "job 2 had already been retried and has succeeded as job 4, which retry() repeats as job 6" in caplog.text
-    assert caplog.text.count("already been retried") == 1
+    with pytest.raises(dtss.Refused, match="job 2 has already been retried, and has succeeded as job 4") as caught:
+        memory.job(2).retry()
+    assert caught.value.reason == "task_succeeded" and len(memory.jobs()) == 5
+    assert memory.job(4).retry().id == 6

@@ -32,7 +32,7 @@ def patient(monkeypatch):
     monkeypatch.setattr(_slots, "RESERVE_S", 1000)
 
 
-@pytest.mark.parametrize("store, prefetch", [(None, 0), ("jobs.db", 0), ("jobs.db", 5)])
+@pytest.mark.parametrize("store, prefetch", [(":memory:", 0), ("jobs.db", 0), ("jobs.db", 5)])
 def test_a_lent_slot_runs_the_awaited_job_and_not_the_backlog(place, patient, store, prefetch):
     q, roots, active = dtss.open(store), Gauge(), Gauge()
 

@@ -24,7 +24,7 @@ CHANGES = ["pause_schedule", "resume_schedule", "run_schedule"]
 def q(request):
     if request.param == "dtss_inline":
         request.getfixturevalue("dtss_inline")
-    path = request.getfixturevalue("server").address if request.param == "server" else None
+    path = request.getfixturevalue("server").address if request.param == "server" else ":memory:"
     queue = dtss.open(path, queue="mail", inline=request.param == "inline")
     yield queue
     queue.close()

@@ -132,6 +132,7 @@ struct dtss_app {
 	atomic_int closing; /* 1: no further job starts */
 	int closed;         /* 1: every call fails */
 	struct app_handler *handlers;
+	struct app_schedule *schedules; /* see schedule_names.h */
 	pthread_t *threads;
 	int thread_count; /* as requested, and so the number of slots */
 	int started_threads, live_threads;

@@ -13,6 +13,7 @@
 #define CONNECT_PATH_MAX 4096
 #define CONNECT_NOT_DTSSD "a scheduler in this process; with dtssd, "
 #define CONNECT_SHARED "shared:"
+#define CONNECT_IN_MEMORY ":memory:"
 
 enum connect_kind {
 	CONNECT_MEMORY = 1,
@@ -21,8 +22,9 @@ enum connect_kind {
 	CONNECT_CLIENT = 8,
 	CONNECT_POSTGRES = 16,
 	CONNECT_SHARED_STORE = 32, /* a custom store that several processes use */
+	CONNECT_OWN_STORE = 64,    /* any other custom store */
 	CONNECT_MEMBER = CONNECT_POSTGRES | CONNECT_SHARED_STORE,
-	CONNECT_HOSTED = CONNECT_MEMORY | CONNECT_FILE | CONNECT_MEMBER
+	CONNECT_HOSTED = CONNECT_MEMORY | CONNECT_OWN_STORE | CONNECT_FILE | CONNECT_MEMBER
 };
 
 static int connect_starts(const char *location, const char *prefix)
@@ -53,12 +55,17 @@ static int connect_kind_of(const char *location, const struct dtss_app_options *
 	const char *path;
 	size_t len;
 
-	if (location == NULL && options->store != NULL)
+	if (location == NULL && options->store != NULL) {
 		(void)options->store->ops->info(options->store, &info); /* The host reports a failure. */
-	if (location == NULL)
-		return info.shared ? CONNECT_SHARED_STORE : CONNECT_MEMORY;
-	if (location[0] == '\0')
-		return app_fail(DTSS_E_INVALID, "location is empty; for a queue in memory, pass NULL");
+		return info.shared ? CONNECT_SHARED_STORE : CONNECT_OWN_STORE;
+	}
+	if (location == NULL || location[0] == '\0') /* as from getenv(), if a setting is missing */
+		return app_fail(DTSS_E_INVALID,
+				"location is %s; expected a path, dtss://HOST:PORT, or \"" CONNECT_IN_MEMORY
+				"\" for a queue that loses its jobs when it is closed",
+				location == NULL ? "NULL" : "empty");
+	if (strcmp(location, CONNECT_IN_MEMORY) == 0)
+		return CONNECT_MEMORY;
 	if (app_is_address(location)) {
 		if (strchr(location, '@') != NULL)
 			return app_fail(DTSS_E_INVALID,
@@ -73,7 +80,7 @@ static int connect_kind_of(const char *location, const struct dtss_app_options *
 	if (path[0] == '\0' || location[len] == ':' || location[len] == '=')
 		return app_fail(
 			DTSS_E_INVALID,
-			"location starts with \"%.*s\"; expected NULL for memory, a path, shared:PATH, "
+			"location starts with \"%.*s\"; expected " CONNECT_IN_MEMORY ", a path, shared:PATH, "
 			"dtss://HOST:PORT or postgres:CONNINFO (for a file of that name, start the path with ./)",
 			(int)len + 1, location);
 	return options->shared || path != location ? CONNECT_SHARED_FILE : CONNECT_FILE;
@@ -96,7 +103,7 @@ static int connect_check_options(int kind, const struct dtss_app_options *option
 		{ "advertise", options->advertise != NULL, CONNECT_MEMBER, member, "advertise" },
 		{ "lead_ms", options->lead_ms != 0, CONNECT_MEMBER, member, "lead_ms" },
 		{ "schema", options->schema != NULL, CONNECT_POSTGRES, "a postgres: location", "store-schema" },
-		{ "store", options->store != NULL, CONNECT_MEMORY | CONNECT_SHARED_STORE, "the location NULL",
+		{ "store", options->store != NULL, CONNECT_OWN_STORE | CONNECT_SHARED_STORE, "the location NULL",
 		  "store" },
 		{ "transport", options->transport != NULL, CONNECT_HOSTED,
 		  CONNECT_NOT_DTSSD "let each worker open this location", NULL },
@@ -104,8 +111,7 @@ static int connect_check_options(int kind, const struct dtss_app_options *option
 		  CONNECT_NOT_DTSSD "set keep in dtssd.conf(5), or options.store_bytes_max for a shared file", NULL },
 		{ "scheduler", options->scheduler != NULL, CONNECT_HOSTED,
 		  CONNECT_NOT_DTSSD "set the keys of the same names in dtssd.conf(5)", NULL },
-		{ "store_bytes_max", options->store_bytes_max != 0,
-		  options->store == NULL ? CONNECT_MEMORY | CONNECT_FILE | CONNECT_SHARED_FILE : 0,
+		{ "store_bytes_max", options->store_bytes_max != 0, CONNECT_MEMORY | CONNECT_FILE | CONNECT_SHARED_FILE,
 		  kind == CONNECT_CLIENT ?
 			  "memory or a file; set keep and event_bytes_max in dtssd.conf(5), or store_bytes_max for Redis and Raft" :
 			  "memory or a file; set bytes_max in options.retention",
@@ -238,7 +244,7 @@ int app_connect(struct dtss_wire **ret_wire, const char *location, struct dtss_a
 	const int kind = connect_kind_of(location, options);
 	int rc = kind < 0 ? kind : connect_check_options(kind, options);
 
-	if (rc == 0 && location != NULL && options->store_bytes_max != 0)
+	if (rc == 0 && location != NULL && kind != CONNECT_MEMORY && options->store_bytes_max != 0)
 		rc = connect_limit(connect_path(location), options->store_bytes_max);
 	if (rc == 0 && !(kind & CONNECT_HOSTED))
 		return connect_client(ret_wire, connect_path(location), options->token);

@@ -6,6 +6,7 @@
 #include <unistd.h>
 #include "runtime/app/app.h"
 #include "runtime/app/host/host.h"
+#include "runtime/app/schedule_names.h"
 
 /* The life of an app. */
 
@@ -104,6 +105,7 @@ static void app_free(struct dtss_app *app)
 		next = handler->next;
 		free(handler);
 	}
+	app_schedule_names_free(app);
 	hub_unpipe(app->events_pipe);
 	free(app->threads);
 	free(app->address);

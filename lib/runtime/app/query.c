@@ -131,6 +131,13 @@ static int query_list(struct dtss_app *app, const struct dtss_job_filter *filter
 	return (int)count;
 }
 
+static int query_check_filter(const char *value, const char *field)
+{
+	if (value != NULL && value[0] == '\0')
+		return app_fail(DTSS_E_INVALID, "%s is empty; to select any value, pass NULL", field);
+	return 0;
+}
+
 int dtss_app_list(struct dtss_app *app, const struct dtss_job_filter *filter, struct dtss_job_info **ret_list)
 {
 	struct dtss_job_filter copy;
@@ -145,6 +152,10 @@ int dtss_app_list(struct dtss_app *app, const struct dtss_job_filter *filter, st
 		return app_fail(DTSS_E_INVALID, "filter.states must be a set of bits, such as 1 << DTSS_TASK_FAILED");
 	if (copy.label_value != NULL && copy.label_name == NULL)
 		return app_fail(DTSS_E_INVALID, "filter.label_value needs filter.label_name");
+	if ((rc = query_check_filter(copy.queue, "filter.queue")) < 0 ||
+	    (rc = query_check_filter(copy.name, "filter.name")) < 0 ||
+	    (rc = query_check_filter(copy.label_name, "filter.label_name")) < 0)
+		return rc;
 	rc = app_enter(app);
 	return rc < 0 ? rc : app_leave(app, query_list(app, &copy, ret_list));
 }
@@ -260,8 +271,17 @@ int dtss_app_cancel(struct dtss_app *app, dtss_task_id id)
 	return app_leave(app, app_refused(app, rc, id.v, message));
 }
 
+/* Returns 1 if the job, which has finished, has not succeeded. */
+static int query_has_failed(struct dtss_app *app, uint64_t id)
+{
+	struct hub_task task;
+
+	return hub_task(app->hub, id, &task) == 0 && task.state != DTSS_TASK_SUCCEEDED;
+}
+
 int dtss_app_retry(struct dtss_app *app, dtss_task_id id, dtss_task_id *ret_id)
 {
+	const uint64_t given = id.v;
 	char message[HUB_MESSAGE_MAX];
 	uint64_t retry = 0;
 	int rc;
@@ -269,6 +289,12 @@ int dtss_app_retry(struct dtss_app *app, dtss_task_id id, dtss_task_id *ret_id)
 	if ((rc = app_check_id(id)) < 0 || (rc = app_enter(app)) < 0)
 		return rc;
 	rc = query_follow(app, &id);
+	if (rc == DTSS_TASK_SUCCEEDED && id.v != given && query_has_failed(app, given))
+		rc = app_because(DTSS_REASON_TASK_SUCCEEDED,
+				 app_fail(DTSS_E_STATE,
+					  "job %" PRIu64 " has already been retried, and has succeeded as job %" PRIu64
+					  "; to run it once more, retry that job",
+					  given, id.v));
 	if (rc >= 0 && !dtss_task_state_terminal((uint32_t)rc))
 		rc = app_because(DTSS_REASON_TASK_UNFINISHED,
 				 app_fail(DTSS_E_STATE, "job %" PRIu64 " has not finished, so it cannot be retried",

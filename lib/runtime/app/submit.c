@@ -3,6 +3,7 @@
 #include <string.h>
 #include "codec/request.h"
 #include "runtime/app/app.h"
+#include "runtime/app/schedule_names.h"
 
 /* Submitting jobs and schedules. */
 
@@ -213,9 +214,33 @@ static int submit_put_schedule(struct dtss_app *app, const struct dtss_schedule 
 
 	app_warnings_set(warnings);
 	if (rc < 0 && ask.is_renamed)
-		return app_fail(rc, "cron is \"%.100s\": %s", schedule->when, message);
+		return app_fail(rc, "cron is \"%.100s\"; expected %s", schedule->when, message);
 	return rc < 0 ? app_because(ask.reason, app_fail(rc, "schedule \"%s\": %s", schedule->name, dtss_app_error())) :
 			rc;
+}
+
+/* A schedule without a name of its own must not replace a different schedule of the same job. */
+static int submit_put_unless_replacing(struct dtss_app *app, const struct dtss_schedule *schedule, int is_named)
+{
+	int is_first, rc;
+
+	if (strcmp(schedule->name, schedule->task->name) != 0)
+		return submit_put_schedule(app, schedule);
+	if (is_named) {
+		rc = submit_put_schedule(app, schedule);
+		if (rc < 0)
+			return rc;
+		app_schedule_name_release(app, schedule->name);
+		(void)app_schedule_name_take(app, schedule); /* The schedule is stored, even if this fails. */
+		return rc;
+	}
+	is_first = app_schedule_name_take(app, schedule);
+	if (is_first < 0)
+		return is_first;
+	rc = submit_put_schedule(app, schedule);
+	if (rc < 0 && is_first)
+		app_schedule_name_release(app, schedule->name);
+	return rc;
 }
 
 static int submit_schedule(struct dtss_app *app, const char *cron, struct dtss_job_request *job,
@@ -235,7 +260,7 @@ static int submit_schedule(struct dtss_app *app, const char *cron, struct dtss_j
 	schedule.overlap = options.overlap;
 	schedule.task = &made.spec;
 	if ((rc = app_spec_make(&made, job)) == 0 && (rc = app_check_name(schedule.name, "options.name")) == 0)
-		rc = submit_put_schedule(app, &schedule);
+		rc = submit_put_unless_replacing(app, &schedule, options.name != NULL);
 	free(made.after);
 	return rc;
 }
@@ -261,6 +286,8 @@ int dtss_app_unschedule(struct dtss_app *app, const char *name)
 	if ((rc = app_check_name(name, "name")) < 0 || (rc = app_enter(app)) < 0)
 		return rc;
 	rc = hub_ask(app->hub, &ask, DTSS_REQUEST_SCHEDULE);
+	if (rc == 0 || rc == DTSS_E_NOT_FOUND)
+		app_schedule_name_release(app, name);
 	if (rc == DTSS_E_NOT_FOUND)
 		return app_leave(app, app_fail(rc, "schedule \"%s\" does not exist", name));
 	return app_leave(app, app_refused(app, rc, 0, message));

@@ -98,7 +98,7 @@ def test_the_setting_strict_makes_jobs_strict(project):
 
 
 def test_a_worker_for_a_queue_in_memory_is_rejected(project):
-    project.configure("DTSS['path'] = None")
+    project.configure("DTSS['path'] = ':memory:'")
     assert "no other process can submit" in project.python("manage.py", "dtss_work", status=1)
 
 

@@ -81,7 +81,7 @@ def test_manual_transaction_management_counts_as_a_transaction(atomic_project):
 def test_other_combinations_need_on_commit(project, postgres, combination, reason):
     project.write("shop/tasks.py", TASKS)
     if combination == "memory":
-        project.configure("DTSS['path'] = None")
+        project.configure("DTSS['path'] = ':memory:'")
     else:
         postgres.hold_application(project)
     if combination in ("store", "schema"):

@@ -217,6 +217,8 @@ void app_reopen(const char *location, const struct dtss_app_options *options)
 	}
 	if (app_place != APP_MEMORY && (location == NULL || strcmp(location, "jobs.db") == 0))
 		location = app_location();
+	if (location == NULL && (options == NULL || options->store == NULL))
+		location = ":memory:";
 	SUCCEEDS(dtss_app_open(&app, location, options));
 }
 

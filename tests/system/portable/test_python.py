@@ -18,7 +18,7 @@ LONG_LEASE = "lease_ms = 600000\n"
 TASKS = """
     import asyncio, os, subprocess, time
     import dtss
-    q = dtss.open(os.environ.get("STORE", "jobs.db") or None)
+    q = dtss.open(os.environ.get("STORE", "jobs.db") or ":memory:")
 
     @q.task
     def add(a, b):

@@ -271,7 +271,7 @@ static int use_another_app(struct dtss_job *job, void *ctx)
 	struct dtss_app *other;
 	dtss_task_id id;
 
-	SUCCEEDS(dtss_app_open(&other, NULL, NULL));
+	SUCCEEDS(dtss_app_open(&other, ":memory:", NULL));
 	SUCCEEDS(dtss_app_handle(other, "echo", app_echo, NULL));
 	SUCCEEDS(dtss_app_start(other, 1));
 	SUCCEEDS(dtss_app_submit(other, "echo", NULL, 0, JOB_OPTIONS(.delay_ms = 20), &id));

@@ -253,7 +253,7 @@ START_TEST(handlers_have_a_large_stack)
 		return; /* The hard limit is finite. */
 	ck_assert(pthread_attr_init(&small) == 0 && pthread_attr_setstacksize(&small, 128 << 10) == 0);
 	ck_assert(pthread_setattr_default_np(&small) == 0 && pthread_attr_destroy(&small) == 0);
-	INVALID(dtss_app_open(&app, NULL, APP_OPTIONS(.stack_bytes = 4096)), "options.stack_bytes is 4096");
+	INVALID(dtss_app_open(&app, ":memory:", APP_OPTIONS(.stack_bytes = 4096)), "options.stack_bytes is 4096");
 	app_reopen(NULL, APP_OPTIONS(.stack_bytes = _i == 1 ? wanted : 0));
 	SUCCEEDS(dtss_app_handle(app, "job", measure_stack, &bytes));
 	SUCCEEDS(dtss_app_start(app, 1));
@@ -274,7 +274,7 @@ START_TEST(a_worker_prefetches_unless_that_is_turned_off)
 {
 	atomic_int seen = 0;
 
-	INVALID(dtss_app_open(&app, NULL, APP_OPTIONS(.prefetch = -2)), "options.prefetch is -2");
+	INVALID(dtss_app_open(&app, ":memory:", APP_OPTIONS(.prefetch = -2)), "options.prefetch is -2");
 	app_reopen(NULL, APP_OPTIONS(.prefetch = -_i));
 	SUCCEEDS(dtss_app_handle(app, "job", count_leased, &seen));
 	for (int i = 0; i < 200; i++)

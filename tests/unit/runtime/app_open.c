@@ -40,7 +40,7 @@ START_TEST(memory_leaves_no_file_and_is_private_to_its_app)
 
 	app_reopen(NULL, NULL);
 	run_one_job();
-	SUCCEEDS(dtss_app_open(&other, NULL, NULL));
+	SUCCEEDS(dtss_app_open(&other, ":memory:", NULL));
 	SUCCEEDS(dtss_app_list(other, NULL, &list));
 	SUCCEEDS(dtss_app_close(other, 0));
 	ck_assert_int_eq(app_count(NULL), 1);
@@ -217,9 +217,9 @@ START_TEST(options_need_their_size_and_may_come_from_a_later_release)
 		uint64_t later;
 	} options = { .later = 1 };
 
-	INVALID(dtss_app_open(&app, NULL, &options.known), "size");
+	INVALID(dtss_app_open(&app, ":memory:", &options.known), "size");
 	options.known.size = sizeof options;
-	ck_assert_int_lt(dtss_app_open(&app, NULL, &options.known), 0);
+	ck_assert_int_lt(dtss_app_open(&app, ":memory:", &options.known), 0);
 	CONTAINS(dtss_app_error(), "options");
 	options.later = 0;
 	app_reopen(NULL, &options.known);

@@ -36,7 +36,7 @@ START_TEST(a_schedule_is_replaced_by_name_and_stored)
 	app_reopen("jobs.db", NULL);
 	SUCCEEDS(dtss_app_schedule(app, "0 0 29 2 *", "tick", "old", 3, NULL));
 	SUCCEEDS(dtss_app_schedule(app, EVERY_SECOND, "tick", "new", 3,
-				   SCHEDULE_OPTIONS(.job = JOB_OPTIONS(.queue = "cron"))));
+				   SCHEDULE_OPTIONS(.name = "tick", .job = JOB_OPTIONS(.queue = "cron"))));
 	app_reopen("jobs.db", NULL);
 	SUCCEEDS(dtss_app_handle(app, "tick", check_scheduled_job, &runs));
 	SUCCEEDS(dtss_app_start(app, 1));

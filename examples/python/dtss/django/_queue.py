@@ -19,7 +19,7 @@ from django.utils.module_loading import autodiscover_modules
 
 from .. import Error, Queue, Uncommitted
 from .._exceptions import BadTransaction
-from .._access import is_remote
+from .._access import MEMORY, is_remote
 from .._attempt import log
 from .._declared import DTSS_LABELS_MAX
 from .._inline_context import lending_loop, outside_event_loop
@@ -210,7 +210,7 @@ def project_queue() -> ProjectQueue:
         raise ImproperlyConfigured(f"DTSS['database']: {config['database']!r} is not in DATABASES")
     if not app_is_installed():  # Django runs the backend's system check only if django.tasks was imported in time.
         log.warning("dtss: %s", NO_APP)
-    if config.get("inline") or config["path"] is None:
+    if config.get("inline") or config["path"] == MEMORY:
         importlib.import_module("._testing", __package__)
     try:
         return ProjectQueue(config)
