@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtssd/lists/listing.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -72,6 +73,35 @@ static const struct json_shape *shape_select(struct json_reader *r, const struct
 	return copy;
 }
 
+/* ---- the cursor of a list by finish time ---- */
+
+/* It has the finish time and the ID at which a page ended, so it stays valid if that task is removed. */
+#define FINISH_CURSOR_CAP sizeof "-9223372036854775808.18446744073709551615"
+
+static int has_finish_cursor(const struct listing *l)
+{
+	return l->cursor && (l->query.since_ns || l->query.until_ns);
+}
+
+static void finish_cursor_write(char ret[FINISH_CURSOR_CAP], int64_t finished_ns, uint64_t id)
+{
+	snprintf(ret, FINISH_CURSOR_CAP, "%" PRId64 ".%" PRIu64, finished_ns, id);
+}
+
+/* Moves the position from the cursor into the query. Returns 0, or an error that has been replied. */
+static int finish_cursor_read(struct exchange *x, struct listing *l)
+{
+	char again[FINISH_CURSOR_CAP], *dot;
+
+	l->query.after_ns = strtoll(l->cursor, &dot, 10);
+	l->query.after = *dot ? strtoull(dot + 1, NULL, 10) : 0;
+	finish_cursor_write(again, l->query.after_ns, l->query.after);
+	if (l->query.after == 0 || l->query.after_ns < 0 || strcmp(again, l->cursor) != 0)
+		return reply_field(x, DTSS_E_INVALID, "cursor", "the cursor of the previous page");
+	l->cursor = "";
+	return 0;
+}
+
 /* ---- the page ---- */
 
 struct page {
@@ -79,6 +109,7 @@ struct page {
 	size_t count;
 	uint64_t next; /* 0: that was all */
 	const char *cursor;
+	int is_interleaved; /* The cursor replaces next. */
 };
 
 /* null at the end, so that whoever asks for page after page need not know whether it is there. */
@@ -86,7 +117,7 @@ static void next_write(struct text *t, const struct json_field *field, const voi
 {
 	uint64_t next = ((const struct page *)base)->next;
 
-	if (((const struct page *)base)->cursor)
+	if (((const struct page *)base)->is_interleaved)
 		return;
 	text_key(t, field->name);
 	if (next)
@@ -132,7 +163,13 @@ static void list_answered(struct exchange *x, const struct dtss_answer *answer)
 {
 	struct page page = { .next = answer->u.list.next, .cursor = merged_answer(x).cursor };
 	struct listed *copies = malloc((answer->u.list.count + 1) * sizeof *copies);
+	char finish_cursor[FINISH_CURSOR_CAP];
 
+	page.is_interleaved = page.cursor != NULL;
+	if (page.next && has_finish_cursor(x->state)) {
+		finish_cursor_write(finish_cursor, answer->u.list.next_ns, page.next);
+		page.cursor = finish_cursor;
+	}
 	page.tasks = copies ? calloc(answer->u.list.count + 1, sizeof *page.tasks) : NULL;
 	for (; page.tasks && page.count < answer->u.list.count; page.count++) {
 		const struct dtss_task_view *task = answer->u.list.tasks[page.count];
@@ -210,8 +247,12 @@ void api_tasks_list(struct exchange *x)
 		return;
 	l->cursor = merged_cursor(l->cursor);
 	last.u.task.v = l->query.after;
-	if (l->query.after && (l->query.since_ns || l->query.until_ns))
+	if (has_finish_cursor(l) && l->cursor[0]) {
+		if (finish_cursor_read(x, l) == 0)
+			ask_list(x);
+	} else if (l->query.after && (l->query.since_ns || l->query.until_ns)) {
 		exchange_ask(x, &last, last_answered);
-	else
+	} else {
 		ask_list(x);
+	}
 }

@@ -14,7 +14,7 @@
 #define MERGED_CURSOR_MEMBER(type)                                                                                     \
 	{                                                                                                              \
 		.name = "cursor", .kind = &kind_text, JSON_AT(type, cursor),                                           \
-		.about = "Present in place of next if an interleaved list continues; pass it as the parameter cursor"  \
+		.about = "If present, pass this as the parameter cursor to get the next page, in place of next"        \
 	}
 
 /* Returns dtss_request.cursor for the parameter cursor, which may be NULL. */
