@@ -13,7 +13,6 @@ import (
 	"regexp"
 	"strconv"
 	"sync"
-	"unicode/utf8"
 )
 
 const (
@@ -46,11 +45,11 @@ func (job Job[T]) Result(ctx context.Context, j *Jobs) (out T, err error) {
 	if job.ID == 0 {
 		return job.Value, nil
 	}
-	result, strict, err := j.result(ctx, job.ID, false)
-	if err != nil || result == nil {
+	result, err := j.result(ctx, job.ID, false)
+	if err != nil {
 		return out, err
 	}
-	if err := decodeResult(ctx, result, &out, strict || j.options.Strict); err != nil {
+	if err := decodeResult(result, &out); err != nil {
 		return out, fail(ErrCorrupt.Code, "result of task %d: %v", job.ID, err)
 	}
 	return out, nil
@@ -102,12 +101,18 @@ func (job *Job[T]) UnmarshalJSON(text []byte) error {
 	return (&decoding{text: text}).unmarshal(&job.Value)
 }
 
-// A valueHolder is a Job of any type. Its marshalling methods do not know whether the task is strict, so the checks of the
+// A valueHolder is a Job of any type. Its marshalling methods know neither its path nor its receiver, so the checks of the
 // enclosing value examine its Value.
 type valueHolder interface{ value() reflect.Value }
 
 // value returns a copy of Value, or the zero reflect.Value if the job is a reference.
-func (job Job[T]) value() reflect.Value {
+func (job Job[T]) value() reflect.Value { return job.target() }
+
+// A valueTarget is a pointer to a Job of any type.
+type valueTarget interface{ target() reflect.Value }
+
+// target is like value, but returns Value itself.
+func (job *Job[T]) target() reflect.Value {
 	if job.ID != 0 || job.Ref != "" {
 		return reflect.Value{}
 	}
@@ -172,6 +177,11 @@ func (a *Attempt) readInputs(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	for id, result := range results {
+		if err := lossIn(result); err != nil {
+			return Fatal(fmt.Errorf("result of task %d: %w", id, err))
+		}
+	}
 	a.Payload, err = a.splice(a.Payload, results)
 	return err
 }
@@ -182,16 +192,9 @@ func (a *Attempt) splice(payload []byte, results map[uint64][]byte) ([]byte, err
 	size, whole := len(payload), len(reference.Find(payload)) == len(payload)
 	if !whole && json.Valid(payload) {
 		for id, result := range results {
-			if len(result) == 0 || json.Valid(result) {
-				continue
+			if len(result) > 0 && !json.Valid(result) {
+				results[id] = quote(result)
 			}
-			if !utf8.Valid(result) { // encoding/json would replace these bytes.
-				changed := fmt.Errorf("the result of task %d is neither JSON nor UTF-8 text", id)
-				if err := a.admit([]finding{{changedValue, "value", changed, "decoding", reflect.TypeOf("")}}); err != nil {
-					return nil, Fatal(err)
-				}
-			}
-			results[id] = quote(result)
 		}
 	}
 	payload = reference.ReplaceAllFunc(payload, func(found []byte) []byte {
@@ -265,7 +268,7 @@ func (a *Attempt) readInput(ctx context.Context, id uint64) ([]byte, error) {
 	defer cancel()
 	var result []byte
 	err := a.watch(ctx, func() (err error) {
-		result, _, err = a.jobs.result(ctx, id, true)
+		result, err = a.jobs.result(ctx, id, true)
 		return err
 	})
 	if errors.Is(err, ErrNotFound) && !isOutage(err) {
@@ -301,7 +304,7 @@ func (a *Attempt) readRetried(ctx context.Context, removed uint64) ([]byte, erro
 			id = v.retryOf
 		}
 		if id == removed {
-			result, _, err := j.result(ctx, dependency, true)
+			result, err := j.result(ctx, dependency, true)
 			return result, err
 		}
 	}

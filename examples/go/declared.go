@@ -311,7 +311,6 @@ const (
 	kindAcknowledged   = 34                    // WIRE_MESSAGE + DTSS_MESSAGE_ANSWER
 	kindAssignment     = 35                    // WIRE_MESSAGE + DTSS_MESSAGE_ASSIGN
 	assignToken        = 1                     // ASSIGN_NEWS_TOKEN
-	assignAlternative  = 2                     // ASSIGN_NEWS_ALTERNATIVE
 	kindStop           = 36                    // WIRE_MESSAGE + DTSS_MESSAGE_STOP
 	kindRenewed        = 40                    // WIRE_ASSIGN
 	kindRequest        = 80                    // WIRE_REQUEST
@@ -382,7 +381,6 @@ const (
 	warningsMax        = 4                     // DTSS_OUTCOME_WARNINGS_MAX
 	warningArgumentMax = 80                    // DTSS_OUTCOME_ARGUMENT_LEN_MAX
 	packedWarningsMax  = 120                   // PACKED_WARNINGS_LEN_MAX
-	headersMax         = 32                    // DTSS_HEADERS_MAX
 	cellsPartial       = 1                     // DTSS_CELLS_PARTIAL
 	cellsOne           = 2                     // DTSS_CELLS_ONE
 	askWaitCheck       = 34                    // DTSS_REQUEST_WAIT_CHECK

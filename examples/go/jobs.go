@@ -48,8 +48,7 @@ type Options struct {
 	// handler has returned. The default is 5 seconds.
 	StopWait time.Duration
 
-	// Strict sets Task.Strict for every task that this client submits or schedules. It also makes Call and Job.Result fail
-	// if a result changes, even for a task of another client. It does not affect how Work runs such tasks.
+	// Strict sets Task.Strict for every task that this client submits or schedules.
 	Strict bool
 
 	// StrictSteps makes Step return an error when an attempt uses a step name a second time. By default, Step returns the
@@ -443,31 +442,30 @@ func (j *Jobs) look(ctx context.Context, id uint64, last view) (view, error) {
 // Result waits for the task to finish and returns its result, or nil if it stored none. If the task did not succeed, the
 // error is a *TaskError.
 func (j *Jobs) Result(ctx context.Context, id uint64) ([]byte, error) {
-	result, _, err := j.result(ctx, id, false)
-	return result, err
+	return j.result(ctx, id, false)
 }
 
-// result reads the first successful try from id on, or for an input the newest one. strict is that task's option.
-func (j *Jobs) result(ctx context.Context, id uint64, isInput bool) (result []byte, strict bool, err error) {
+// result reads the first successful try from id on, or for an input the newest one.
+func (j *Jobs) result(ctx context.Context, id uint64, isInput bool) (result []byte, err error) {
 	j, err = j.acting(ctx)
 	if err != nil {
-		return nil, false, err
+		return nil, err
 	}
 	v, err := j.wait(ctx, id)
 	if err != nil {
-		return nil, false, err
+		return nil, err
 	}
 	if v.State != Succeeded && v.RetriedBy != 0 { // The outcome is that of the retry, which has been removed.
-		return nil, false, fmt.Errorf("task %d was retried as task %d, which has been removed: %w", v.ID, v.RetriedBy, ErrNotFound)
+		return nil, fmt.Errorf("task %d was retried as task %d, which has been removed: %w", v.ID, v.RetriedBy, ErrNotFound)
 	}
 	if v.State != Succeeded {
-		return nil, false, j.taskError(ctx, v)
+		return nil, j.taskError(ctx, v)
 	}
 	for later := v; isInput && later.RetriedBy != 0; {
 		if later, err = j.view(ctx, later.RetriedBy); errors.Is(err, ErrNotFound) && !isOutage(err) {
 			break
 		} else if err != nil {
-			return nil, false, err
+			return nil, err
 		} else if later.State == Succeeded {
 			v = later
 		}
@@ -484,14 +482,14 @@ func (j *Jobs) result(ctx context.Context, id uint64, isInput bool) (result []by
 		return err
 	})
 	if e, ok := err.(*Error); ok && e.Code == ErrNotFound.Code {
-		return nil, false, nil
+		return nil, nil
 	}
 	if err != nil {
-		return nil, false, err
+		return nil, err
 	}
 	r.take(8 + 4 + 1) // offset, attempt, ended
 	n := r.u32()
-	return append([]byte{}, r.take(uint64(n))...), v.Task.Strict, nil
+	return append([]byte{}, r.take(uint64(n))...), nil
 }
 
 // taskError adds the failed dependency of a skipped task, if that can still be read.

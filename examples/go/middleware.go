@@ -56,9 +56,6 @@ func (j *Jobs) prepare(ctx context.Context, t *Task) error {
 			}
 		}
 	}
-	if err := t.checkPayload(); err != nil {
-		return err
-	}
 	if err := t.labelGroup(); err != nil {
 		return err
 	}

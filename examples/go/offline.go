@@ -15,7 +15,7 @@ func init() {
 	offline.Run = func(ctx context.Context, store offline.Store, attempt, handler any) (result []byte, err error) {
 		a := attempt.(*Attempt)
 		a.offline, a.book.steps, a.book.known = store, store.Steps(), true
-		a.strict, a.allow = store.Strict(), store.Allow()
+		a.allow = store.Allow()
 		done := make(chan struct{})
 		go a.call(context.WithValue(ctx, attemptKey{}, a), handler.(Handler), func(r []byte, f *failure) {
 			if result = r; f != nil {

@@ -3,6 +3,9 @@
 package dtss
 
 import (
+	"bytes"
+	"encoding/json"
+	"errors"
 	"fmt"
 	"regexp"
 	"strconv"
@@ -131,6 +134,27 @@ func onlyQueueTags(tags []string) bool {
 }
 
 var escapedStart = regexp.MustCompile(`"\\u00[2-7][0-9a-f][A-Za-z0-9+/=]+"`)
+
+// lostMark ends a result that no reader can restore, if the result is not JSON; see dtss_results(7).
+const lostMark = "\t \t"
+
+// lostResult returns such a result. Its first line is the problem, and the incomplete JSON follows if there is room.
+func lostResult(problem error, text []byte) []byte {
+	result := []byte("the result cannot be restored: " + strings.ToValidUTF8(problem.Error(), "?") + "\n")
+	if len(result)+len(text)+len(lostMark) <= resultMax {
+		result = append(result, text...)
+	}
+	return append(result, lostMark...)
+}
+
+// lossIn returns the problem of a result that no reader can restore, or nil for any other result.
+func lossIn(result []byte) error {
+	if !bytes.HasSuffix(result, []byte(lostMark)) || json.Valid(result) {
+		return nil
+	}
+	problem, _, _ := bytes.Cut(bytes.TrimSpace(result), []byte("\n"))
+	return errors.New(string(problem))
+}
 
 // isText reports whether Python has marked the string as the bytes of a Pydantic model, by escaping its first character.
 func (d *decoding) isText(s string) bool {

@@ -31,9 +31,6 @@ func (j *Jobs) Schedule(ctx context.Context, s Schedule) error {
 		s.Name = s.Task.Name
 	}
 	s.Task.Strict = s.Task.Strict || (j != nil && j.options.Strict)
-	if err := s.Task.checkPayload(); err != nil {
-		return err
-	}
 	if err := s.Task.labelGroup(); err != nil {
 		return err
 	}

@@ -30,9 +30,6 @@ func TestSpliceVectors(t *testing.T) {
 }
 
 func TestSpliceLimits(t *testing.T) {
-	if _, err := (&Attempt{strict: true}).splice([]byte(`[{"$job":1}]`), map[uint64][]byte{1: {0xff}}); err == nil {
-		t.Error("a strict task accepted a result that decoding would change")
-	}
 	many := "[" + strings.Repeat(`{"$job":1},`, 2000) + "0]"
 	if _, err := (&Attempt{}).splice([]byte(many), map[uint64][]byte{1: make([]byte, 10000)}); err != errInputsTooBig {
 		t.Errorf("the limit ignores escapes: %v", err)

@@ -62,11 +62,7 @@ func StepContext[T any](ctx context.Context, name string, f func(context.Context
 	}
 	done, err := a.resume(ctx, full, name)
 	if err == nil && done != nil {
-		found, err := decodePart(done, &value)
-		if err == nil {
-			err = a.admit(found)
-		}
-		if err != nil {
+		if err := a.decodeStep(done, &value); err != nil {
 			return value, declineIf(err, fail(-13, "step %q: %v", full, err))
 		}
 		return value, nil
@@ -83,11 +79,9 @@ func StepContext[T any](ctx context.Context, name string, f func(context.Context
 		a.scope.use(full, -1)
 		return value, err
 	}
-	text, err := a.encodeResult(value)
-	if err != nil && a.strict { // A retry would repeat the side effects of f.
+	text, err := encodeStep(value)
+	if err != nil { // A retry would repeat the side effects of f.
 		return value, Fatal(fail(-2, "step %q: %v", full, err))
-	} else if err != nil {
-		return value, fail(-2, "step %q: %v", full, err)
 	}
 	if len(text) > stepMax {
 		return value, fail(-3, "step %q: the result is %d bytes, but the limit is %d", full, len(text), stepMax)

@@ -9,7 +9,6 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
-	"sync"
 )
 
 // Names maps task names to their handlers. Pass its Handle method to Jobs.Work.
@@ -34,29 +33,19 @@ func (e noHandler) Is(target error) bool { return target == ErrNoHandler }
 func (e noHandler) Unwrap() error        { return e.error }
 
 // Func returns a Handler that decodes the task's payload from JSON, calls f, and encodes f's result as JSON.
-// A value that changes causes a stored warning, a decline or an error; see "Values" in dtss_go(7).
+// It declines a task that sets a field which In lacks, and fails one whose payload In cannot hold; see "Values" in dtss_go(7).
 func Func[In, Out any](f func(context.Context, In) (Out, error)) Handler {
-	var warn sync.Once
 	return func(ctx context.Context, a *Attempt) ([]byte, error) {
 		var in In
-		found, err := decode(addDefaults(a.Payload, a.Headers["dtss-defaults"]), &in)
-		if err == nil {
-			err = a.admit(found)
-		}
-		if err != nil {
+		if err := a.decodeArguments(&in); err != nil {
 			warnOnce("this worker cannot read the payload of a task named %q; see dtss show", a.Name)
 			return nil, declineIf(err, fail(-2, "payload: %v", err))
-		}
-		if n := len(found); n > 0 && found[n-1].kind.isSkipped() {
-			warn.Do(func() {
-				a.Logger().Printf("dtss: warning: payload: %v; submit with Task.Strict to decline such tasks", found[n-1].err)
-			})
 		}
 		out, err := f(ctx, in)
 		if err != nil {
 			return nil, err
 		}
-		result, err := a.encodeResult(out)
+		result, err := encodeResult(out)
 		if err != nil { // A retry would only repeat the side effects of f.
 			return nil, Fatal(fmt.Errorf("cannot encode the result: %w", err))
 		}
@@ -67,22 +56,14 @@ func Func[In, Out any](f func(context.Context, In) (Out, error)) Handler {
 // Call submits t with in as its JSON payload, waits for the task to finish, and decodes its JSON result. It is the
 // counterpart of Func.
 func Call[Out any](ctx context.Context, j *Jobs, t Task, in any) (out Out, err error) {
-	if t, err = (Kind[any, Out]{task: t}).Task(in); err != nil {
+	if t, err = (Kind[any, Out]{task: t, receiver: chosenType}).Task(in); err != nil {
 		return out, err
 	}
 	ids, err := j.Submit(ctx, t)
 	if err != nil {
 		return out, err
 	}
-	result, isStrict, err := j.result(ctx, ids[0], false)
-	if err != nil {
-		return out, err
-	}
-	madeStrict := isStrict && !allows(t.Allow, codeValueChanged) // by a hook, which has changed only a copy of t
-	if err := decodeResult(ctx, result, &out, t.Strict || madeStrict || j.options.Strict); err != nil {
-		return out, fail(-13, "result of task %d: %v", ids[0], err)
-	}
-	return out, nil
+	return Job[Out]{ID: ids[0]}.Result(ctx, j)
 }
 
 // A Kind ties a task name and its options to a function, so that the compiler checks the arguments of every submission.
@@ -91,6 +72,7 @@ type Kind[In, Out any] struct {
 	handle    Handler
 	configure []func(In, *Task)
 	isPython  bool
+	receiver  receiver // of the arguments
 }
 
 // Define returns a Kind whose tasks are like t and run f. Arguments and results are encoded as JSON.
@@ -113,10 +95,14 @@ func (k Kind[In, Out]) Handle(ctx context.Context, a *Attempt) ([]byte, error) {
 	return k.handle(ctx, a)
 }
 
-// Task returns the task for these arguments, for SubmitTx, Schedule, or a Submit of several tasks.
+// Task returns the task for these arguments, for SubmitTx, Schedule, or a Submit of several tasks. It returns
+// ErrInvalid if the arguments would not arrive equal.
 func (k Kind[In, Out]) Task(in In) (t Task, err error) {
 	t = k.task
-	if t.Payload, err = json.Marshal(in); err != nil {
+	if t.Payload, err = json.Marshal(in); err == nil {
+		err = findLoss(in, k.receiver)
+	}
+	if err != nil {
 		return t, fail(ErrInvalid.Code, "payload: %v", err)
 	}
 	if len(k.configure) > 0 {
@@ -126,13 +112,6 @@ func (k Kind[In, Out]) Task(in In) (t Task, err error) {
 	}
 	for _, configure := range k.configure {
 		configure(in, &t)
-	}
-	if found := findLoss(in); len(found) > 0 {
-		if err = tolerate(found, t.Strict); err != nil {
-			return t, fail(ErrInvalid.Code, "payload: %v", err)
-		}
-		t.Headers = clone(t.Headers)
-		t.Headers[changedHeader] = cut(found[0].field)
 	}
 	if k.isPython {
 		err = t.tagCall()

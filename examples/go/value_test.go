@@ -6,7 +6,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"io"
 	"log"
 	"math"
 	"math/big"
@@ -34,39 +33,6 @@ func mentions(t *testing.T, err error, text string) {
 	}
 }
 
-func TestAValueThatWouldChangeFailsAStrictTask(t *testing.T) {
-	type stamped struct {
-		*time.Time
-		Note string
-	}
-	values := map[string]any{
-		".cents would be lost":         struct{ cents int }{500},
-		".Names[1] is not valid UTF-8": &struct{ Names []string }{[]string{"", "\xff"}},
-		`["\xff"] is not valid UTF-8`:  map[string]int{"\xff": 1},
-		`["error"].s would be lost`:    map[string]any{"error": io.EOF},
-		".N.abs would be lost":         struct{ N big.Int }{*big.NewInt(5)},
-		".Note would be lost":          stamped{&time.Time{}, "x"},
-		"Job[string] is not valid":     Job[string]{Value: "\xff"},
-	}
-	result := Define(Task{Name: "result", Attempts: 3, Strict: true}, func(_ context.Context, name string) (any, error) { return values[name], nil })
-	step := Define(Task{Name: "step", Attempts: 3, Strict: true}, func(ctx context.Context, name string) (any, error) {
-		_, err := Step(ctx, "s", func() (any, error) { return values[name], nil })
-		return nil, err
-	})
-	ctx, j := working(t, Options{}, Handlers(result, step))
-	for message, value := range values {
-		_, err := Define(Task{}, identity[any]).With(func(_ any, t *Task) { t.Strict = true }).Submit(ctx, j, value)
-		mentions(t, err, message)
-		for _, kind := range []Kind[string, any]{result, step} {
-			var failed *TaskError
-			_, err = Call[any](ctx, j, kind.task, message)
-			if mentions(t, err, message); !errors.As(err, &failed) || failed.Attempts != 1 {
-				t.Errorf("%s: %+v", message, failed)
-			}
-		}
-	}
-}
-
 // logOf returns what f logs in a process that has given no warning yet.
 func logOf(f func()) string {
 	var output strings.Builder
@@ -76,36 +42,6 @@ func logOf(f func()) string {
 	f()
 	log.SetOutput(before)
 	return output.String()
-}
-
-func TestAValueThatChangesWarnsOnce(t *testing.T) {
-	type note struct{ Text string }
-	output := logOf(func() {
-		for _, text := range []string{"valid", "\xc3", "a\xc3"} {
-			_, err := Define(Task{}, identity[note]).Task(note{text})
-			must(t, err)
-		}
-	})
-	if strings.Count(output, "\n") != 1 || !strings.Contains(output, "encoding dtss.note: note.Text is not valid UTF-8") {
-		t.Error(output)
-	}
-}
-
-func TestAHiddenFieldBesideOthersOnlyWarns(t *testing.T) {
-	type cached struct {
-		charge
-		Other int `json:"amount"`
-		cache int
-	}
-	output := logOf(func() {
-		_, err := Define(Task{Strict: true}, identity[[]cached]).Task([]cached{{charge{1}, 2, 3}, {cache: 1}})
-		must(t, err)
-	})
-	for _, name := range []string{"cached.cache is not stored", "cached.Amount is not stored"} {
-		if strings.Count(output, name) != 1 {
-			t.Error(output)
-		}
-	}
 }
 
 func TestValuesArriveUnchanged(t *testing.T) {
@@ -128,7 +64,7 @@ func TestValuesArriveUnchanged(t *testing.T) {
 		Big   *big.Int
 		Any   map[uint]struct{ V any }
 	}
-	kind := Define(Task{Name: "identity", Strict: true}, identity[*value])
+	kind := Define(Task{Name: "identity"}, identity[*value])
 	ctx, j := working(t, Options{}, Handlers(kind))
 	must(t, quick.Check(func(random *Random, n int64) bool {
 		in := &value{Random: random, charge: charge{1}, cache: 1, IP: net.IPv6loopback, Big: big.NewInt(n),
@@ -155,45 +91,60 @@ func TestPayloadsOfOtherPrograms(t *testing.T) {
 			N int `json:"n,omitempty"`
 		}
 	}
-	const runs, declines, fails, alwaysFails = 0, 1, 2, 3 // For a task that is not strict, declines and fails only warn.
+	const runs, declines, fails = 0, 1, 2
 	for _, c := range []struct {
 		payload, message string
 		outcome          int
 	}{
 		{`{"items":[{},{"cents":null}],"note":"\ud83d\ude00\ufffd"}`, "", runs},
 		{`{"items":[{"amount":1,"removed":1}]}`, `"removed"`, declines},
-		{`{"note":null}`, "order.note is null", declines},
+		{`{"note":null}`, "order.note is null", fails},
 		{`{"pair":[1,2,3]}`, "order.pair has 3", fails},
 		{`{"items":[{"amount":null}]}`, "amount is null", fails},
-		{`{"part":{"n":null},"data":"abcd","paid":null}`, "", runs},
+		{`{"part":{"n":null},"data":"abcd"}`, "", runs},
+		{`{"paid":null}`, "order.paid is null", fails},
+		{`null`, "", runs},
 		{`{"part":{"other":"text"}}`, `"other"`, declines},
 		{`{"part":{"other":0}}`, `"other"`, declines},
-		{`{"part":{"other":1,"removed":"text"}}`, `"removed"`, declines},
+		{`{"part":{"other":1,"removed":"text"}}`, `"other"`, declines},
 		{`{"data":"\u0061bcd"}`, "order.data is text", fails},
 		{`{"items":[{"cents":500}]}`, `order.items[0] has the unknown field "cents", and lacks the field "amount"`, declines},
 		{`{"paid":{"cents":500}}`, `"cents"`, declines},
-		{`{"paid":{"amount":1,"removed":1}}`, "", runs},
-		{`{"items":[{"amount":"2"}]}`, "amount", alwaysFails},
+		{`{"paid":{"amount":1,"removed":1}}`, `"removed"`, declines},
+		{`{"items":[{"amount":"2"}]}`, "amount", fails},
 		{`{"note":"\udc80"}`, "order.note is not valid", fails},
 		{"{\"note\":\"\xff\"}", "order.note is not valid", fails},
 	} {
-		for _, strict := range []bool{false, true} {
-			var err error
-			output := logOf(func() {
-				_, err = Func(identity[order])(context.Background(), &Attempt{Payload: []byte(c.payload), strict: strict})
-			})
-			if c.outcome == runs || (c.outcome != alwaysFails && !strict) {
-				if must(t, err); !strings.Contains(output, c.message) || (output == "") != (c.outcome == runs) {
-					t.Errorf("%s: logged %q", c.payload, output)
-				}
-			} else if mentions(t, err, c.message); errors.Is(err, ErrNoHandler) != (c.outcome == declines) {
-				t.Errorf("%s: %v", c.payload, err)
-			}
+		_, err := Func(identity[order])(context.Background(), &Attempt{Payload: []byte(c.payload)})
+		if c.outcome == runs {
+			must(t, err)
+		} else if mentions(t, err, c.message); errors.Is(err, ErrNoHandler) != (c.outcome == declines) {
+			t.Errorf("%s: %v", c.payload, err)
 		}
 	}
 }
 
-func TestAStrictTaskWithARenamedFieldWaitsForOtherCode(t *testing.T) {
+func TestAStructCanIgnoreUnknownFields(t *testing.T) {
+	type event struct {
+		IgnoreUnknownFields
+		Paid charge
+	}
+	type delivery struct {
+		Event event
+		Fee   charge
+	}
+	handle := Func(identity[delivery])
+	got, err := handle(context.Background(), &Attempt{Payload: []byte(`{"Event":{"Paid":{"amount":5,"x":1},"y":2}}`)})
+	if string(got) != `{"Event":{"Paid":{"amount":5}},"Fee":{"amount":0}}` {
+		t.Errorf("%s, %v", got, err)
+	}
+	_, err = handle(context.Background(), &Attempt{Payload: []byte(`{"Event":{"y":2},"Fee":{"amount":5,"x":1}}`)})
+	mentions(t, err, `delivery.Fee has the unknown field "x"; add the field, or embed dtss.IgnoreUnknownFields`)
+	_, err = handle(context.Background(), &Attempt{Payload: []byte(`{"Event":{"Paid":{"amount":null}}}`)})
+	mentions(t, err, "amount is null")
+}
+
+func TestATaskWithARenamedFieldWaitsForOtherCode(t *testing.T) {
 	type old struct{ Cents int }
 	ctx, j := working(t, Options{}, func(ctx context.Context, a *Attempt) ([]byte, error) {
 		if a.Number == 1 {
@@ -201,7 +152,7 @@ func TestAStrictTaskWithARenamedFieldWaitsForOtherCode(t *testing.T) {
 		}
 		return Func(identity[old])(ctx, a)
 	})
-	id := submit(ctx, t, j, Task{Payload: []byte(`{"Cents":500}`), Strict: true})
+	id := submit(ctx, t, j, Task{Payload: []byte(`{"Cents":500}`)})
 	if out, err := (Job[old]{ID: id}).Result(ctx, j); out.Cents != 500 {
 		t.Error(out, err)
 	}
@@ -212,19 +163,21 @@ func TestAStrictTaskWithARenamedFieldWaitsForOtherCode(t *testing.T) {
 func TestTheDefaultsOfAPythonDeclarationArrive(t *testing.T) {
 	type vat struct{ Cents, Percent int }
 	ctx, j := working(t, Options{}, Func(identity[vat]))
-	task := Task{Headers: map[string]string{"dtss-defaults": `{"percent":19}`}}
+	task := Task{Headers: map[string]string{"dtss-defaults": `{"percent":19,"unknown":1}`}}
 	for payload, expected := range map[string]vat{`{}`: {0, 19}, `{"cents":5}`: {5, 19}, `{"percent":7}`: {0, 7}} {
 		if out, err := Call[vat](ctx, j, task, json.RawMessage(payload)); out != expected {
 			t.Error(payload, out, err)
 		}
 	}
+	_, err := Func(identity[vat])(ctx, &Attempt{Payload: []byte(`{"unknown":2}`), Headers: task.Headers})
+	mentions(t, err, `unknown field "unknown"`)
 }
 
 func TestADeclinedUniqueTaskDoesNotSwallowANewOne(t *testing.T) {
 	kind := Define(Task{Name: "charge", Key: "k", Unique: true}, identity[charge])
 	ctx, j := working(t, Options{}, Handlers(kind))
 	old := kind.task
-	old.Payload, old.Strict = []byte(`{"cents":500}`), true
+	old.Payload = []byte(`{"cents":500}`)
 	id := submit(ctx, t, j, old)
 	for { // The old task matches until the worker has declined it.
 		job, err := kind.Submit(ctx, j, charge{7})

@@ -5,8 +5,10 @@ package dtss
 import (
 	"context"
 	"fmt"
+	"log"
 	"regexp"
 	"strings"
+	"sync"
 	"time"
 )
 
@@ -32,6 +34,16 @@ func warningBits(codes ...string) (bits uint64) {
 		}
 	}
 	return bits
+}
+
+var warned sync.Map // Its keys name tasks and codes, never data, so the program's code bounds its size.
+
+// warnOnce logs a text unless the process has already logged it.
+func warnOnce(format string, args ...any) {
+	text := fmt.Sprintf(format, args...)
+	if _, known := warned.LoadOrStore(text, true); !known {
+		log.Print("dtss: warning: ", text)
+	}
 }
 
 // allows reports whether a task's Allow has the code.

@@ -48,7 +48,6 @@ type Attempt struct {
 	returnAt  time.Time // when it has waited too long for a slot; zero unless it is waiting for one
 	after     []uint64
 	hasInputs bool
-	strict    bool
 	allow     []string
 	uniqueKey string
 	link      ownerLink
@@ -82,9 +81,7 @@ type Attempt struct {
 	progressEvery time.Duration // from progressSent until it is sent again; 0: there is no progress
 
 	stalled  int32 // 1: An outage has delayed a step or an input.
-	passedOn int32 // 1: A value has declined an ordinary task, even if the handler does not wrap that error.
-
-	hasAlternative bool // If this worker declines the task, another one gets it.
+	passedOn int32 // 1: A value has declined the task, even if the handler does not wrap that error.
 
 	interrupted bool // The handler used its context, which was cancelled before it returned.
 }
@@ -320,7 +317,6 @@ func (a *Attempt) call(ctx context.Context, handle Handler, finish func([]byte, 
 		}
 		finish(result, f)
 	}()
-	a.warnOfChangedPayload()
 	if result, err = handle(ctx, a); err == nil && len(result) > resultMax {
 		err = Fatal(fail(ErrTooBig.Code, "the result is %d bytes, but the limit is %d", len(result), resultMax))
 	}

@@ -428,7 +428,7 @@ func (w *worker) assigned(r *reader, from time.Time) {
 	a.specified(r.inner())
 	if len(r.b) > 0 {
 		news := r.u32()
-		if a.hasAlternative = news&assignAlternative != 0; news&assignToken != 0 {
+		if news&assignToken != 0 {
 			a.link.token = r.text()
 		}
 	}
@@ -471,7 +471,7 @@ func (a *Attempt) specified(r *reader) {
 	t, owner, mask := decodeOwnedTask(r)
 	a.isCheck = mask&newsChecks != 0
 	a.Owner, a.MaxAttempts, a.timeout, a.after = owner, t.Attempts, t.Timeout, t.After
-	a.strict, a.allow = t.Strict, t.Allow
+	a.allow = t.Allow
 	if t.Unique {
 		a.uniqueKey = t.Key
 	}

@@ -49,7 +49,7 @@ type Result struct {
 	Progress  []dtss.Progress
 	Submitted []dtss.Task
 	Stderr    string   // warnings, and the stack trace of a panic
-	Warnings  []string // the codes of Attempt.Warn and of changed values, each once
+	Warnings  []string // the codes of Attempt.Warn, each once
 }
 
 // New returns a job that has not run yet. To include middleware, wrap the handler with dtss.Chain.
@@ -75,7 +75,7 @@ func Call[In, Out any](ctx context.Context, kind dtss.Kind[In, Out], in In) (out
 	if last.Err != nil {
 		return out, last.Err
 	}
-	err = offline.Decode(ctx, last.Value, &out, task.Strict)
+	err = offline.Decode(last.Value, &out)
 	return out, err
 }
 
@@ -160,8 +160,6 @@ type store struct {
 }
 
 func (s *store) Failures() int { return s.job.failures }
-
-func (s *store) Strict() bool { return s.job.task.Strict }
 
 func (s *store) Allow() []string { return s.job.task.Allow }
 

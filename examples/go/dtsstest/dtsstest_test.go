@@ -137,15 +137,15 @@ func TestChainsAreValidated(t *testing.T) {
 	rejected(first.Result(ctx, nil))
 }
 
-func TestAStepWithARenamedFieldDeclinesAStrictTask(t *testing.T) {
+func TestAStepWithARenamedFieldDeclinesItsTask(t *testing.T) {
 	job := dtsstest.New(func(ctx context.Context, a *dtss.Attempt) (_ []byte, err error) {
 		if a.Number == 1 {
-			_, err = dtss.Step(ctx, "s", func() (any, error) { return struct{ Cents int }{500}, nil })
+			_, err = dtss.Step(ctx, "s", func() (map[string]int, error) { return map[string]int{"Cents": 500}, nil })
 		} else {
 			_, err = dtss.Step(ctx, "s", func() (none struct{ Amount int }, _ error) { return })
 		}
 		return nil, err
-	}, dtss.Task{Strict: true})
+	}, dtss.Task{})
 	job.CrashAfter("s")
 	if last := job.Run(ctx); !errors.Is(last.Err, dtss.ErrNoHandler) {
 		t.Errorf("%+v", last)
@@ -161,9 +161,8 @@ func TestAResultListsItsWarnings(t *testing.T) {
 		state    dtss.State
 		warnings []string
 	}{
-		{dtss.Task{Payload: []byte(`{"cents":5}`)}, dtss.Succeeded, []string{"ignored_field", "value_changed"}},
-		{dtss.Task{Payload: []byte(`{"cents":5}`), Allow: []string{"ignored_field"}}, dtss.Succeeded, []string{"value_changed"}},
-		{dtss.Task{Payload: []byte(`{"amount":null}`)}, dtss.Succeeded, []string{"value_changed"}},
+		{dtss.Task{Payload: []byte(`{"amount":5}`)}, dtss.Succeeded, []string{"value_changed"}},
+		{dtss.Task{Payload: []byte(`{"amount":5}`), Allow: []string{"value_changed"}}, dtss.Succeeded, nil},
 		{dtss.Task{Payload: []byte(`{}`), Strict: true, Attempts: 2}, dtss.Failed, []string{"value_changed"}},
 	} {
 		if r := dtsstest.New(handler, c.task).Attempt(ctx); r.State != c.state || !reflect.DeepEqual(r.Warnings, c.warnings) {

@@ -26,8 +26,9 @@ type Shop struct {
 	Cleanup dtss.Kind[time.Duration, int]
 }
 
-// An Order is the argument of a receipt. Queued tasks keep working if a later version adds or removes a field.
+// An Order is the argument of a receipt. It ignores unknown fields, so queued tasks keep working if a later version removes one.
 type Order struct {
+	dtss.IgnoreUnknownFields
 	ID    int
 	Email string
 }

@@ -10,7 +10,6 @@ type Store interface {
 	Steps() []byte                          // the encoded steps that are complete
 	Record(name string, steps []byte) error // steps includes the new one
 	Failures() int
-	Strict() bool
 	Allow() []string
 	Warn(code string)
 	Log(text string)
@@ -22,7 +21,7 @@ type Store interface {
 type RecorderKey struct{}
 
 // Decode reads a result as package dtss does.
-var Decode func(ctx context.Context, text []byte, into any, strict bool) error
+var Decode func(text []byte, into any) error
 
 // Run calls a dtss.Handler for a *dtss.Attempt. Package dtss sets it, because this package cannot import those types.
 var Run func(ctx context.Context, store Store, attempt, handler any) ([]byte, error)
