@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 // The requests that all management calls are made of.
 import { randomUUID } from "node:crypto";
+import { inspect } from "node:util";
+import { checkFields } from "./fields.js";
 import type { Wait } from "./index.js";
 import { type Call, DtssError, OUTAGE_MS } from "./transport.js";
 
@@ -19,11 +21,10 @@ export function segment(what: string, name: string): string {
   return escape(name).replaceAll(".", "%2E");
 }
 
-/** Throw a TypeError unless `value` is an object that has only these fields. */
-export function checkFields(what: string, value: object, known: string[]): void {
-  if (typeof value !== "object" || value === null) throw new TypeError(`${what}: expected an object`);
-  const unknown = Object.keys(value).find((name) => !known.includes(name));
-  if (unknown !== undefined) throw new TypeError(`${what}: unknown field "${unknown}"; expected one of ${known.join(", ")}`);
+/** Return the path of a job. Throws a TypeError unless `id` is a whole number. */
+export function jobPath(id: number): string {
+  if (!/^\d+$/.test(`${id}`)) throw new TypeError(`id: expected the ID of a job, not ${inspect(id)}`);
+  return `/tasks/${id}`;
 }
 
 /** Use this with `catch`, to get undefined for an object that does not exist. An unknown path does not show that. */

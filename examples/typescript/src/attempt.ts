@@ -12,8 +12,10 @@ const EXTEND_MS_MAX = 5_000;
 const SILENCE_SHARE = 4;
 /** A change of progress is sent at most this often. */
 const PROGRESS_MS = 400;
-/** A handler that runs this long after its signal was aborted counts as ignoring it. */
+/** A handler has this long to return after the end of its attempt, or after a timeout if it has never read its signal. */
 const STOP_MS = 1_000;
+/** Any other handler may take this long to stop before it is reported. */
+const SLOW_STOP_MS = 30_000;
 const ERROR_BYTES_MAX = 65_536;
 const MESSAGE_BYTES_MAX = 255;
 
@@ -43,6 +45,8 @@ export interface Host {
   readonly description: object;
   post<T>(path: string, body: object, call?: Call): Promise<T>;
   warn(message: string, cause?: unknown): void;
+  /** Make a shutdown wait for this call of a hook. */
+  trackHook(call: Promise<unknown>): void;
 }
 
 interface Extension {
@@ -82,6 +86,8 @@ export class Attempt {
   private readonly job: Job;
   private readonly args: unknown;
   private stopReason?: Stopped["reason"];
+  /** A handler that has never read its signal cannot have returned early. */
+  private hasReadSignal = false;
   private sentProgress: Progress = {};
   private hasReportedProgressError = false;
   private state: "leased" | "extending" | "ended" = "leased";
@@ -102,11 +108,15 @@ export class Attempt {
   private abandonAt = Infinity;
 
   constructor(private readonly lease: Lease, private readonly host: Host) {
-    const { id, attempt, fence, token, queue, traceparent } = lease, { controller } = this;
+    const { id, attempt, fence, token, queue, traceparent } = lease;
     const dependencies = lease.dependencies.map((each) => ({ id: each.id, result: decode(each.result, each.result_base64) }));
     this.args = decode(lease.args, lease.args_base64);
     // Node.js creates a signal at its first use, which costs more than the rest of a short job.
-    this.job = { id, attempt, fence, queue, traceparent, dependencies, get signal() { return controller.signal; } };
+    const readSignal = () => {
+      this.hasReadSignal = true;
+      return this.controller.signal;
+    };
+    this.job = { id, attempt, fence, queue, traceparent, dependencies, get signal() { return readSignal(); } };
     if (token) Object.defineProperty(this.job, "token", { value: token }); // Logging a job must not reveal its token.
     this.expiresInMs = lease.expires_in_ms;
     this.timeoutAt = this.extendedAt + (lease.timeout_ms || Infinity);
@@ -129,12 +139,19 @@ export class Attempt {
     try {
       if (this.stopReason) throw new Stopped(this.stopReason); // It was stopped while it waited for its turn.
       this.result = await handler(this.args, this.job);
-      return this.completion();
+      return this.stopReason && this.hasReadSignal ? this.interruption() : this.completion();
     } catch (error) {
       this.noteFailure(error);
       if (error instanceof Snooze) return { verb: "release", body: { delay_ms: wholeMs(error.ms) } };
       return this.stopReason === "shutdown" ? { verb: "release", body: {} } : failure(error);
     }
+  }
+
+  /** The handler may have returned with a part of its work, so the job runs again unless the scheduler has stopped it. */
+  private interruption(): Outcome {
+    const stopped: unknown = this.controller.signal.reason;
+    this.noteFailure(stopped);
+    return isStop(this.stopReason) ? failure(stopped) : { verb: "release", body: {} };
   }
 
   /** A result that would arrive changed fails the job at once, because a retry would repeat the work and return it again. */
@@ -176,15 +193,16 @@ export class Attempt {
   private notify(name: keyof Hooks, call: (event: JobStart) => unknown): void {
     if (!this.host.hooks[name]) return;
     const { job, args, lease: { handler } } = this;
-    new Promise((resolve) => resolve(call({ job, handler, args })))
-      .catch((error: unknown) => this.host.warn(`job ${job.id}: the hook ${name} failed`, error));
+    const done = new Promise((resolve) => resolve(call({ job, handler, args })));
+    this.host.trackHook(done.catch((error: unknown) => this.host.warn(`job ${job.id}: the hook ${name} failed`, error)));
   }
 
   /** Abort the job's signal. Only the first reason counts. */
   stop(reason: Stopped["reason"]): void {
     if (this.stopReason || this.isSettled) return;
     this.stopReason = reason;
-    if (isStop(reason)) this.warnAt = performance.now() + STOP_MS;
+    const ignoresTimeout = reason === "timeout" && !this.hasReadSignal;
+    if (isStop(reason)) this.warnAt = performance.now() + (ignoresTimeout ? STOP_MS : SLOW_STOP_MS);
     this.controller.abort(new Stopped(reason));
   }
 
@@ -194,7 +212,8 @@ export class Attempt {
     this.noteTurn(now);
     if (now >= this.warnAt) {
       this.warnAt = Infinity;
-      this.host.warn(`job ${this.job.id}: the handler still runs after a ${this.stopReason}; make it observe job.signal`);
+      const cause = this.stopReason === "cancel" ? "a cancellation" : "a timeout";
+      this.host.warn(`job ${this.job.id}: the handler still runs after ${cause}; make it stop when job.signal is aborted`);
     }
     if (now >= this.abandonAt && this.abandon) {
       this.abandonAt = Infinity;

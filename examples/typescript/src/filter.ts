@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: MIT
 // The filters that select jobs, for lists and for bulk calls.
-import { type Query, checkFields } from "./api.js";
+import type { Query } from "./api.js";
+import { checkFields } from "./fields.js";
 import type { JobInfo } from "./index.js";
 
-/** A job must match all fields; see GET /tasks in dtss_http(7). An undefined field is absent, and an empty one is rejected. */
+/** A job must match all fields; see GET /tasks in dtss_http(7). A field that is undefined or empty is rejected. */
 export interface JobFilter<Name extends string = string> {
   state?: JobInfo["state"] | readonly JobInfo["state"][];
   queue?: string;
@@ -21,6 +22,10 @@ export interface JobFilter<Name extends string = string> {
   until?: Date | string;
 }
 
+const IDS_MAX = 500;
+/** These take at most 950 of the 2,048 bytes that the scheduler allows for a URL. */
+const IDS_PER_REQUEST = 50;
+
 /** Each conversion returns undefined for a value that is empty or has the wrong type. */
 type Conversion = (value: unknown) => string | string[] | undefined;
 
@@ -31,6 +36,10 @@ const yesOrNo = (value: unknown) => new Map<unknown, string>([[true, "yes"], [fa
 function list(value: unknown, isValid: (entry: unknown) => unknown): string | undefined {
   const entries = [value].flat();
   return entries.every(isValid) ? text(entries.join(",")) : undefined;
+}
+
+function ids(value: unknown): string | undefined {
+  return [value].flat().length <= IDS_MAX ? list(value, Number.isInteger) : undefined;
 }
 
 function labels(value: unknown): string[] | undefined {
@@ -46,19 +55,31 @@ const FIELDS: Record<keyof JobFilter, [parameter: string, convert: Conversion, e
   task: ["name", text, TEXT],
   labels: ["label", labels, 'one or more labels, each with a value and without "=" in its name'],
   key: ["key", text, TEXT],
-  ids: ["ids", (value) => list(value, Number.isInteger), "one or more job IDs"],
+  ids: ["ids", ids, `1 to ${IDS_MAX} job IDs`],
   retried: ["retried", yesOrNo, "true or false"],
   since: ["since", time, TIME],
   until: ["until", time, TIME],
 };
 
-/** Return the query parameters of a filter. Throws a TypeError rather than select more jobs than the caller may have meant. */
-export function queryOf(filter: JobFilter): Query {
+/**
+ * Return queries that together select each job of a filter once. There are several only for a long list of IDs, and those are
+ * in the order of the IDs. Throws a TypeError rather than select more jobs than the caller may have meant.
+ */
+export function queriesOf(filter: JobFilter): Query[] {
+  const query = queryOf(filter);
+  if (!filter.ids) return [query];
+  const sorted = [...new Set([filter.ids].flat())].sort((a, b) => a - b), queries: Query[] = [];
+  while (sorted.length) queries.push({ ...query, ids: sorted.splice(0, IDS_PER_REQUEST).join(",") });
+  return queries;
+}
+
+function queryOf(filter: JobFilter): Query {
   checkFields("filter", filter, Object.keys(FIELDS));
   const query: Query = {};
   for (const [field, [parameter, convert, expected]] of Object.entries(FIELDS)) {
+    if (!(field in filter)) continue;
     const value = filter[field as keyof JobFilter];
-    if (value === undefined) continue;
+    if (value === undefined) throw new TypeError(`filter.${field}: expected ${expected}, not undefined; omit it to match any`);
     query[parameter] = convert(value);
     if (!query[parameter]) throw new TypeError(`filter.${field}: expected ${expected}`);
   }

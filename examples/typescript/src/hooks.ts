@@ -27,7 +27,8 @@ export interface JobFailure extends JobStart {
 }
 
 /**
- * Each onStart is followed by one onSuccess or onFailure. The worker does not wait for a hook, and passes its errors to onError.
+ * Each onStart is followed by one onSuccess or onFailure. A hook holds no slot, but a shutdown waits for its promise. Its errors
+ * go to onError.
  */
 export interface Hooks {
   /** Called before the handler. */

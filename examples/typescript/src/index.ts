@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 import { randomUUID } from "node:crypto";
-import { send } from "./api.js";
+import { jobPath, send } from "./api.js";
 import type { AnyHandler } from "./attempt.js";
 import { Batcher, mayShare } from "./batch.js";
 import type { Job, Progress } from "./job.js";
@@ -148,13 +148,13 @@ export class Client<Jobs = Record<string, (args: unknown) => unknown>> {
   }
 
   private async [readInfo](id: JobId, { timeoutMs = OUTAGE_MS, signal }: Wait = {}): Promise<JobInfo> {
-    return JSON.parse(`${await this[send](`/tasks/${id}`, { signal, deadline: performance.now() + timeoutMs })}`) as JobInfo;
+    return JSON.parse(`${await this[send](jobPath(id), { signal, deadline: performance.now() + timeoutMs })}`) as JobInfo;
   }
 
   /** Cancel a job, and abort its signal if it is running. Returns false if the job had already finished. */
   async cancel(id: JobId, wait?: Wait): Promise<boolean> {
     try {
-      await this.store(`/tasks/${id}/cancel`, {}, wait);
+      await this.store(`${jobPath(id)}/cancel`, {}, wait);
       return true;
     } catch (error) {
       if (error instanceof DtssError && error.reason === "task_finished") return false;
@@ -178,7 +178,7 @@ export class Client<Jobs = Record<string, (args: unknown) => unknown>> {
     for (;;) {
       const waitMs = Math.ceil(Math.max(0, Math.min(WAIT_MS, deadline - performance.now())));
       try {
-        return valueOf(await this[send](`/tasks/${id}/result?wait_ms=${waitMs}`, { waitMs, signal, deadline })) as Result;
+        return valueOf(await this[send](`${jobPath(id)}/result?wait_ms=${waitMs}`, { waitMs, signal, deadline })) as Result;
       } catch (error) {
         const code = error instanceof DtssError && error.code;
         if (code === "AGAIN" && performance.now() < deadline) continue;

@@ -49,7 +49,10 @@ export interface Job {
   readonly traceparent?: string;
   /** The results of the jobs in `after`, in that order. */
   readonly dependencies: { id: number; result: unknown }[];
-  /** Aborted, with a Stopped as its reason, when the handler should stop. */
+  /**
+   * Aborted, with a Stopped as its reason, when the handler should stop. A handler that has read this property and returns
+   * after the abort does not succeed, because it may have returned early.
+   */
   readonly signal: AbortSignal;
   /** Set this to report progress, as often as you like. A change is sent within about half a second. */
   progress?: Progress;

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Listing jobs, and changing a single job.
-import { type Api, checkFields } from "./api.js";
-import { type JobFilter, queryOf } from "./filter.js";
+import { type Api, jobPath } from "./api.js";
+import { checkFields } from "./fields.js";
+import { type JobFilter, queriesOf } from "./filter.js";
 import type { JobInfo, Wait } from "./index.js";
 
 export interface ListOptions extends Wait {
@@ -12,9 +13,16 @@ export interface ListOptions extends Wait {
 export async function* list(api: Api, filter: JobFilter, options: ListOptions): AsyncGenerator<JobInfo, void, undefined> {
   checkFields("options", options, ["order", "timeoutMs", "signal"]);
   const { order = "newest", ...wait } = options;
-  // The cursor merges the jobs of several cells by time.
-  yield* api.each<JobInfo>("/tasks", "tasks", { ...queryOf(filter), order, cursor: "start" }, wait);
+  // The cursor merges the jobs of several cells by time, and stays valid if listed jobs are removed.
+  const queries = queriesOf(filter).map((query) => ({ ...query, order, cursor: "start" }));
+  if (queries.length === 1) return yield* api.each<JobInfo>("/tasks", "tasks", queries[0], wait);
+  const jobs: JobInfo[] = [];
+  for (const query of queries) jobs.push(...(await api.all<JobInfo>("/tasks", "tasks", query, wait)));
+  jobs.sort(bySubmission);
+  yield* order === "newest" ? jobs.reverse() : jobs;
 }
+
+const bySubmission = (a: JobInfo, b: JobInfo) => Date.parse(`${a.created_at}`) - Date.parse(`${b.created_at}`) || a.id - b.id;
 
 export async function find(api: Api, key: string, filter: JobFilter, wait: Wait): Promise<JobInfo | undefined> {
   checkFields("filter", filter, ["queue", "task"]);
@@ -23,16 +31,11 @@ export async function find(api: Api, key: string, filter: JobFilter, wait: Wait)
   return undefined;
 }
 
-function pathOf(id: number): string {
-  if (!/^\d+$/.test(`${id}`)) throw new TypeError(`id: expected the ID of a job, not ${id}`);
-  return `/tasks/${id}`;
-}
-
 export async function payload(api: Api, id: number, wait?: Wait): Promise<Buffer> {
-  return api.bytes(`${pathOf(id)}/args`, {}, wait);
+  return api.bytes(`${jobPath(id)}/args`, {}, wait);
 }
 
 /** Return the ID in the response, which for a retry is that of the new job. */
 export async function change(api: Api, operation: "remove" | "retry" | "promote", id: number, wait?: Wait): Promise<number> {
-  return (await api.postOnce<{ id: number }>(`${pathOf(id)}/${operation}`, {}, wait)).id;
+  return (await api.postOnce<{ id: number }>(`${jobPath(id)}/${operation}`, {}, wait)).id;
 }

@@ -70,5 +70,7 @@ export async function limits(api: Api, key?: string, wait?: Wait): Promise<Limit
 }
 
 export async function setLimit(api: Api, key: string, settings: LimitSettings, wait?: Wait): Promise<void> {
+  if ("owner" in settings && !settings.owner)
+    throw new TypeError("owner: expected a string that is not empty; omit it to change the key of all owners");
   await api.post(`/limits/${segment("key", key)}/set`, {}, checked(settings), wait);
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Schedules that a program creates at run time; see dtss_schedule(7).
-import { type Api, checkFields, ignoreNotFound, segment } from "./api.js";
+import { type Api, ignoreNotFound, segment } from "./api.js";
+import { checkFields } from "./fields.js";
 import type { Wait } from "./index.js";
 import { DtssError } from "./transport.js";
 
@@ -63,6 +64,7 @@ function fieldsOf(when: When): object {
 }
 
 export async function put(api: Api, name: string, when: When, task: object, wait?: Wait): Promise<void> {
+  segment("name", name); // This rejects a missing name.
   // Without the mark `dynamic`, a Python worker would warn about a schedule of its tasks, or prune it.
   await api.postOnce("/schedules", { ...fieldsOf(when), name, task, dynamic: true }, wait);
 }

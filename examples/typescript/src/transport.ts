@@ -6,6 +6,7 @@ import * as https from "node:https";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { TLSSocket } from "node:tls";
 import { urlToHttpOptions } from "node:url";
+import { addressesOf } from "./address.js";
 import { olderRelease, tooOld } from "./release.js";
 import { stringify } from "./values.js";
 
@@ -26,6 +27,8 @@ const LAST_STEPS = 10;
 const STEP_MS = 100;
 const PAUSE_MS_MAX = 1_000;
 const RETRIED_STATUSES = [307, 429, 502, 503, 504];
+/** With these statuses, the body, the URL or the headers are too long, and would be so again. */
+const OVERSIZED_STATUSES = [413, 414, 431];
 /** With these reasons, a scheduler rejects a request that is either wrong or too new for it. */
 const UNKNOWN_REASONS = ["unknown_path", "unknown_parameter", "unknown_field"];
 const API_PATH = "/api/v2";
@@ -41,7 +44,7 @@ export class DtssError extends Error {
 export interface Connection {
   /**
    * The addresses of the schedulers, as an array or separated by commas (default: DTSS_URL, or http://127.0.0.1:8080).
-   * An address may end with the path under which a reverse proxy serves the scheduler.
+   * An address may end with the path under which a reverse proxy serves the scheduler. An explicit undefined is rejected.
    */
   url?: string | string[];
   /** The bearer token (default: DTSS_TOKEN). */
@@ -86,7 +89,7 @@ interface ErrorDetails {
 const details = new WeakMap<Error, ErrorDetails>();
 export const detailsOf = (error: unknown): ErrorDetails => details.get(error as Error) ?? {};
 
-/** Return the scheduler's error, or an error with the code UNAVAILABLE if the response is a proxy's. */
+/** Return the scheduler's error, or an error with the code UNAVAILABLE or TOO_BIG if the response is a proxy's. */
 function errorOf(address: string, status: number, data: Buffer): DtssError {
   try {
     const { error, code, reason, ...rest } = JSON.parse(data.toString()) as Record<string, string | undefined>;
@@ -98,6 +101,8 @@ function errorOf(address: string, status: number, data: Buffer): DtssError {
   } catch {
     // A proxy's error page is usually not JSON.
   }
+  if (OVERSIZED_STATUSES.includes(status))
+    return new DtssError(`the request is too large: ${address} returned HTTP ${status}`, "TOO_BIG", undefined, status);
   return new DtssError(`${address} returned HTTP ${status}`, "UNAVAILABLE", undefined, status);
 }
 
@@ -137,16 +142,10 @@ export class Transport {
   private hasReachedScheduler = false;
 
   constructor(connection: Connection) {
-    const { DTSS_URL, DTSS_TOKEN, DTSS_CA } = process.env;
-    const { url = DTSS_URL || "http://127.0.0.1:8080", token = DTSS_TOKEN } = connection;
+    this.addresses = addressesOf(connection);
+    const { DTSS_TOKEN, DTSS_CA } = process.env, { token = DTSS_TOKEN } = connection;
     const ca = connection.ca ?? (DTSS_CA ? readFileSync(DTSS_CA) : undefined);
     this.token = token?.trim();
-    this.addresses = (Array.isArray(url) ? url : url.split(",")).map((text) => {
-      if (!/^\s*https?:\/\/[^/?#@]+(\/[^?#]*)?$/.test(text))
-        throw new TypeError(`url: expected http[s]://HOST[:PORT][/PATH], not "${text}"`);
-      return new URL(text).href.replace(/\/+$/, "");
-    });
-    if (!this.addresses.length) throw new TypeError("url: expected at least one address");
     this.targets = this.addresses.map((address) => {
       const parsed = new URL(address), { protocol, hostname, port } = urlToHttpOptions(parsed);
       const { Agent } = protocol === "https:" ? https : http;
@@ -163,6 +162,10 @@ export class Transport {
       const index = this.current;
       const responseMs = Math.min(RESPONSE_MS, (failures === 1 && call.firstResponseMs) || Infinity);
       const { data, error, leader } = await this.send(index, API_PATH + path, body, call, responseMs);
+      if (error && OVERSIZED_STATUSES.includes(error.status)) {
+        call.onFailure?.(error);
+        throw error;
+      }
       this.hasReachedScheduler ||= error?.code !== "UNAVAILABLE";
       if (!error) return data ?? Buffer.alloc(0);
       call.signal?.throwIfAborted();
@@ -173,8 +176,7 @@ export class Transport {
       // After any other failure, the request may have taken effect, so only the same request is safe.
       if (call.isDivisible && error.status === 429 && failures === 1) throw error;
       if (error.status && !RETRIED_STATUSES.includes(error.status)) {
-        // A body that is too large for a proxy stays so.
-        const isOutagePage = error.code === "UNAVAILABLE" && error.status !== 413 && this.hasReachedScheduler;
+        const isOutagePage = error.code === "UNAVAILABLE" && this.hasReachedScheduler;
         if (!isOutagePage || ++pages > (call.pagesMax ?? Infinity)) throw error;
       }
 

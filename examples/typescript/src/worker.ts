@@ -16,7 +16,7 @@ import { parse } from "./values.js";
 const LEASE_WAIT_MS = 1_000;
 /** A lease call that is still open this long after the start of a shutdown is aborted. */
 const LAST_LEASE_MS = 5_000;
-/** After the grace period, aborted handlers have this long to end and to be reported. */
+/** After the grace period, aborted handlers have this long to end and to be reported, and hooks to finish. */
 const LAST_REPORTS_MS = 4_000;
 const TICK_MS = 100;
 /** While plenty of jobs are held, outcomes wait this long to share a request. */
@@ -51,7 +51,7 @@ export interface WorkOptions extends Hooks {
   graceMs?: number;
   /**
    * Receives outages, a scheduler that is too old, unrecorded outcomes, stuck handlers and failed hooks
-   * (default: print them). It must not throw. For the errors of handlers, see onFailure.
+   * (default: print them). It must not throw. A shutdown waits for its promise. For the errors of handlers, see onFailure.
    */
   onError?: (error: Error) => void;
 }
@@ -95,6 +95,9 @@ export class Worker implements Host {
   /** The attempts whose handlers run, or whose outcomes are being reported. */
   private readonly running = new Set<Attempt>();
   private readonly pending = new Set<Promise<void>>();
+  /** The number of unfinished calls of hooks. A count does not grow in memory if they never finish. */
+  private openHooks = 0;
+  private onHooksFinished?: () => void;
   /** The open requests, except the one that waits for jobs. */
   private readonly requests = new Set<Promise<unknown>>();
   private readonly completions: Completion[] = [];
@@ -152,6 +155,7 @@ export class Worker implements Host {
     this.fill();
 
     const lastLease = setTimeout(() => this.waiting.abort(), Math.min(LAST_LEASE_MS, graceMs + LAST_REPORTS_MS / 2));
+    const deadline = performance.now() + graceMs + LAST_REPORTS_MS;
     await this.settle(graceMs);
     this.isGraceOver = true;
     this.fill();
@@ -161,8 +165,28 @@ export class Worker implements Host {
     clearTimeout(lastLease);
     clearTimeout(this.gathering);
     if (this.pending.size) this.warn("the shutdown left jobs unfinished or unreported; they run again when their leases expire");
+    await this.settleHooks(deadline - performance.now());
+    if (this.openHooks) this.warn(`the shutdown has ended before all hooks had finished (unfinished calls: ${this.openHooks})`);
     this.reporting.abort();
     if (this.refusal) throw this.refusal;
+  }
+
+  /** Wait until no hook runs, for at most this long. */
+  private async settleHooks(ms: number): Promise<void> {
+    if (!this.openHooks) return;
+    let timer: NodeJS.Timeout | undefined;
+    await new Promise<void>((resolve) => {
+      this.onHooksFinished = resolve;
+      timer = setTimeout(resolve, Math.max(0, ms));
+    });
+    clearTimeout(timer);
+  }
+
+  trackHook(call: Promise<unknown>): void {
+    this.openHooks++;
+    void call.finally(() => {
+      if (--this.openHooks === 0) this.onHooksFinished?.();
+    });
   }
 
   /** Wait until nothing is pending, for at most this long. */
@@ -190,7 +214,7 @@ export class Worker implements Host {
   warn(message: string, cause?: unknown): void {
     const error = new Error(cause instanceof Error ? `${message}: ${cause.message}` : message, { cause });
     if (this.reporting.signal.aborted) return;
-    if (this.options.onError) this.options.onError(error);
+    if (this.options.onError) this.trackHook(Promise.resolve(this.options.onError(error)));
     else console.error(`dtss: ${error.message}`);
   }
 

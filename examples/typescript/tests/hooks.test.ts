@@ -113,7 +113,8 @@ scenario("a hook that throws, rejects or hangs changes no outcome and holds no s
     assert.equal((await client.info(failing)).state, "failed");
     await stop();
     const calls = [[failing, "onStart"], [failing, "onFailure"], [sum, "onStart"], [sum, "onSuccess"]];
-    assert.deepEqual(errors, hook === hangs ? [] : calls.map(([id, name]) => `job ${id}: the hook ${name} failed: no`));
+    const unfinished = ["the shutdown has ended before all hooks had finished (unfinished calls: 4)"];
+    assert.deepEqual(errors, hook === hangs ? unfinished : calls.map(([id, name]) => `job ${id}: the hook ${name} failed: no`));
   }
 });
 

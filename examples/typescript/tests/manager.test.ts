@@ -138,7 +138,7 @@ scenario("a filter selects exactly its jobs, and a dry run changes none", async 
   await client.cancel(2);
   const hour = (hours: number) => new Date(Date.now() + hours * 3_600_000);
   const cases: [Parameters<typeof manager.jobs>[0], number[]][] = [
-    [{ labels: { a: NAME, b: "1" } }, [1]], [{ labels: { b: "1" }, queue: undefined }, [2, 1]], [{ key: NAME }, [2]],
+    [{ labels: { a: NAME, b: "1" } }, [1]], [{ labels: { b: "1" } }, [2, 1]], [{ key: NAME }, [2]],
     [{ queue: "q" }, [3]], [{ task: "add" }, [4]], [{ state: ["blocked", "cancelled"] }, [4, 2]], [{ ids: [1, 3, 99] }, [3, 1]],
     [{ since: "1h", until: hour(1) }, [2]], [{ until: hour(-1) }, []], [{ retried: true }, []],
   ];
