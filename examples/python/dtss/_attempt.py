@@ -312,9 +312,13 @@ class Attempt:
                 value = self._call(lambda coroutine: drive(lifecycle.around_coroutine(coroutine), self.job,
                                                            lambda: self.stopping))
             self._exit_if_forked(None)
+            if self._steps and self._steps.refusal:
+                raise self._steps.refusal
             return self._with_warnings(SUCCEEDED if value is None else Outcome(result=self._pack(value)))
         except BaseException as error:
             self._exit_if_forked(error)
+            if self._steps and self._steps.refusal and isinstance(error, Exception):
+                error = self._steps.refusal  # The job may have caught it, and raised an error that allows a retry.
             return self._with_warnings(self._failure(error))
         finally:
             running.discard(self)

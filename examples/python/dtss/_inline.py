@@ -10,6 +10,7 @@ import threading
 import time
 from collections import deque
 from contextlib import closing
+from contextvars import ContextVar
 from typing import (TYPE_CHECKING, Any, Callable, Container, Coroutine, Dict, List, MutableSequence, Optional, Set,
                     Tuple, cast)
 from weakref import WeakValueDictionary
@@ -38,6 +39,8 @@ DEPTH_MAX = 50  # jobs that have submitted each other and share one stack
 DEEP_JOBS_MAX = 10_000  # jobs that one outermost submit() runs beyond that depth
 CONDITIONS = {"succeeded": "ok", "failed": "notok"}  # the condition of a dependency that each state meets
 CANCELLED = View("cancelled", True, "cancel", 0, "", reason="cancel")
+
+_starting: ContextVar[Optional[Queue]] = ContextVar("dtss.starting", default=None)  # set for its start hooks
 
 
 def after_of(spec: Any) -> List[Dependency]:
@@ -147,7 +150,9 @@ class InlineHub:
     def __init__(self, submitter: Callable[[], Queue]) -> None:
         self.hooks, self._submitter = True, submitter
         self._loops = Loops()
-        self._started: List[Queue] = []  # Their start hooks have run.
+        self._started: List[Queue] = []  # Their start hooks have begun.
+        self._ready: List[Queue] = []  # Their start hooks have finished.
+        self._hooks_lock = threading.RLock()
         self.runs: MutableSequence[Run] = deque(maxlen=KEPT_MAX)  # A finished job exists while it is in here.
         self._runs: WeakValueDictionary[int, Run] = WeakValueDictionary()  # by ID
         self._keys: WeakValueDictionary[Tuple[Any, ...], Run] = WeakValueDictionary()
@@ -169,16 +174,35 @@ class InlineHub:
         queue = self._submitter()
         for spec in specs:
             Hub.check(spec)
-        if self.hooks and queue not in self._started:
-            self._started.append(queue)  # A hook may submit a job.
-            self._loops.choose(queue._lifecycle)
-            try:
-                queue._for_inline(queue._lifecycle.start)(self._drive)
-            except Error:
-                self._started.remove(queue)
-                raise
+        if self.hooks and queue not in self._ready:
+            queue._for_inline(self._await_hooks)(queue)
         # Nested jobs share one stack, and unlike a comprehension, map() adds no frame to it.
         return list(map(queue._for_inline(functools.partial(self._submit, queue)), specs))
+
+    def _await_hooks(self, queue: Queue) -> None:
+        """Run the start hooks, or wait for the thread that does. A hook may submit a job, which then runs at once."""
+        attempt = current()
+        if _starting.get() is queue or (attempt and attempt._task.queue is queue and queue in self._started):
+            return
+        if not (self._hooks_lock.acquire(blocking=False) or self._loops.wait_for_hooks(self._hooks_lock)):
+            return
+        token = _starting.set(queue)
+        try:
+            if queue not in self._started:
+                self._run_hooks(queue)
+        finally:
+            _starting.reset(token)
+            self._hooks_lock.release()
+
+    def _run_hooks(self, queue: Queue) -> None:
+        self._started.append(queue)
+        self._loops.choose(queue._lifecycle)
+        try:
+            queue._lifecycle.start(self._drive)
+        except Error:
+            self._started.remove(queue)
+            raise
+        self._ready.append(queue)
 
     def _submit(self, queue: Queue, spec: Any) -> int:
         if spec.image:
@@ -292,6 +316,7 @@ class InlineHub:
         return self._loops.drive(coroutine, job, stopping, self._run(job).depth == 1 if job else False)
 
     def close(self) -> None:
+        self._ready.clear()
         while self._started:
             self._started.pop()._lifecycle.stop(self._drive)
 
@@ -388,6 +413,8 @@ class InlineHub:
         new = self._add(run.queue, run.spec)
         new.not_before_ns = 0
         new.names |= run.names
+        if run.view.state != "succeeded":
+            new.steps, new.done = dict(run.steps), set(run.done)
         new.after, new.met = ([], run.after + run.met) if run.started_ns else (run.after, run.met)
         run.view, run.replacement = run.view._replace(retried_by=new.id), new
         self._dispatch(new)

@@ -11,12 +11,16 @@ from typing import TYPE_CHECKING, Any, Callable, Coroutine, Iterator, List, Opti
 
 from . import _loop
 from ._attempt import Attempt, _attempt
+from ._exceptions import Error
 from ._interrupt import Outcome, unwrap
 from ._lifecycle import Lifecycle
 from ._typing import R, T
 
 if TYPE_CHECKING:
     import asyncio
+    import threading
+
+HOOKS_WAIT_S = 60  # for the start hooks that another thread is running
 
 _awaiting: ContextVar[Optional[asyncio.AbstractEventLoop]] = ContextVar("dtss.awaiting", default=None)
 _blocked: List[Optional[asyncio.AbstractEventLoop]] = []  # the loops whose threads wait for an inline job
@@ -123,6 +127,17 @@ class Loops:
         self._async_hooks.on_start = list(filter(inspect.iscoroutinefunction, lifecycle.on_start))
         loop = _awaiting.get()
         self._home = loop if self._async_hooks and loop and _is_free(loop) else None
+
+    def wait_for_hooks(self, lock: threading.RLock) -> bool:
+        """Acquire the lock of the start hooks. Return False if that would block the event loop on which they run."""
+        import asyncio
+        with _blocking_own_loop(), _loop.blocking():
+            if self._home and self._home is asyncio._get_running_loop():
+                return False
+            if lock.acquire(timeout=HOOKS_WAIT_S):
+                return True
+        raise Error(f"the start hooks of an inline queue are still running in another thread after {HOOKS_WAIT_S} s; "
+                    "a hook must not wait for a thread that submits a job")
 
     def drive(self, coroutine: Coroutine[Any, Any, Any], job: int, stopping: Callable[[], bool],
               may_move: bool = False) -> Any:

@@ -453,13 +453,12 @@ class Queue:
         Options:
             name    identifies the step (default: the function's module and name)
             key     identifies a call: the name of a parameter, True for all arguments, or a function that takes the
-                    step's arguments (default: calls are matched by their order)
-            strict  raise Error instead of logging a warning if a call is replayed with different arguments or cannot
-                    be recorded (default: False)
+                    step's arguments (default: calls are matched by all their arguments and their order)
+            strict  has no effect
         """
         if function is None:
-            return functools.partial(self.step, name=name, key=key, strict=strict)
-        return _steps.decorate(_steps.Step(function, name, key, strict, self._steps))
+            return functools.partial(self.step, name=name, key=key)
+        return _steps.decorate(_steps.Step(function, name, key, self._steps))
 
     def submit_container(self, image: str, command: Sequence[str] = (), *, name: str = "", pull: str = "missing",
                          network: Optional[str] = None, volumes: Sequence[str] = (), entrypoint: Optional[str] = None,

@@ -33,6 +33,11 @@ def is_atomic(connection: Any) -> bool:
                 and not all(getattr(block, "_from_testcase", False) for block in blocks))
 
 
+def is_in_atomic_block(raw: Any) -> bool:
+    """Whether the driver's connection is Django's, and inside atomic() or a TestCase."""
+    return any(each.connection is raw and each.in_atomic_block for each in _connections())
+
+
 def reject_manual(step: str) -> None:
     for connection in _connections():
         if (connection.connection is not None and not connection.autocommit

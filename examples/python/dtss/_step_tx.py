@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 """
-Rejects a step that leaves its changes uncommitted in SQLAlchemy, which is not imported.
+Rejects a step that leaves its changes uncommitted in SQLAlchemy, or a job in a driver's transaction.
 
 SQLAlchemy has no hook that runs after a connection's commit, so the record cannot wait for it as in _step_django.py.
 """
@@ -12,14 +12,17 @@ import sys
 import threading
 import weakref
 from contextlib import contextmanager, suppress
-from typing import Any, Callable, Dict, Iterator, List, Set, Tuple
+from typing import Any, Dict, Iterator, List, Set, Tuple
 
 from ._exceptions import Unstorable
-from ._postgres import IN_TRANSACTION, driver_of
-from ._step_django import marks
+from ._postgres import IN_TRANSACTION, _select, driver_of
+from ._step_django import is_in_atomic_block
 
 READ = re.compile(r"[\s(]*(SELECT|SHOW|PRAGMA|SET|SAVEPOINT|RELEASE|ROLLBACK|EXPLAIN|VALUES)\b", re.IGNORECASE)
 WITH = re.compile(r"\s*WITH\b(?!.*\b(INSERT|UPDATE|DELETE|MERGE)\b)", re.IGNORECASE | re.DOTALL)  # a read, too
+
+SAVEPOINT = "dtss_step"
+HAS_WRITTEN = "SELECT txid_current_if_assigned() IS NOT NULL"
 
 _written: contextvars.ContextVar[Tuple[List[Any], ...]] = contextvars.ContextVar("dtss.written", default=())
 _session_users: weakref.WeakKeyDictionary[Any, int] = weakref.WeakKeyDictionary()
@@ -46,8 +49,12 @@ def note_write(connection: Any) -> None:
 
 def note_submit(connection: Any) -> None:
     """Tell the innermost step of a job in a driver's connection, unless the step's record waits for that commit."""
-    if (steps := _written.get()) and all(each.connection is not connection for each in marks()):
-        steps[-1].append(connection)
+    steps = _written.get()
+    if steps and not is_in_atomic_block(connection):
+        if _always_in_transaction(connection):
+            connection.execute(f"SAVEPOINT {SAVEPOINT}")  # It exists until the transaction ends.
+        if connection not in steps[-1]:
+            steps[-1].append(connection)
 
 
 def outside_steps() -> contextvars.Context:
@@ -57,10 +64,25 @@ def outside_steps() -> contextvars.Context:
     return context
 
 
-def _is_open(connection: Any) -> bool:
+def _always_in_transaction(connection: Any) -> bool:
+    """With autocommit=False, the module sqlite3 begins the next transaction as part of each commit."""
+    sqlite = sys.modules.get("sqlite3")
+    return bool(sqlite and isinstance(connection, sqlite.Connection) and
+                getattr(connection, "autocommit", None) is False)
+
+
+def _has_uncommitted_job(connection: Any) -> bool:
+    """A transaction that is open proves nothing, because the step may have committed and then run a query."""
     with suppress(Exception):  # It may be closed, or a transaction of SQLAlchemy.
-        return bool(connection.info.transaction_status == IN_TRANSACTION
-                    if driver_of(connection) or hasattr(connection, "pgconn") else connection.in_transaction)
+        if _always_in_transaction(connection):
+            return bool(connection.execute(f"RELEASE {SAVEPOINT}"))
+        if not (driver_of(connection) or hasattr(connection, "pgconn")):
+            return bool(connection.in_transaction)
+        if connection.info.transaction_status != IN_TRANSACTION:
+            return False
+        if driver_of(connection):
+            return _select(connection, HAS_WRITTEN) == (True,)
+        return bool(connection.pgconn.exec_(HAS_WRITTEN.encode()).get_value(0, 0) == b"t")  # This cannot await.
     return False
 
 
@@ -98,8 +120,8 @@ def _unflushed() -> Dict[int, Any]:
 
 
 @contextmanager
-def rejecting_uncommitted(step: str, warn: Callable[[str], None]) -> Iterator[None]:
-    """Raise an error if the block leaves changes of its own in an open SQLAlchemy transaction."""
+def rejecting_uncommitted(step: str) -> Iterator[None]:
+    """Raise an error if the block leaves changes of its own in an open transaction."""
     listen()
     transactions: List[Any] = []
     before, token = _unflushed(), _written.set((*_written.get(), transactions))
@@ -110,6 +132,6 @@ def rejecting_uncommitted(step: str, warn: Callable[[str], None]) -> Iterator[No
     if any(getattr(each, "is_active", False) for each in transactions) or _unflushed().keys() - before.keys():
         raise Unstorable(f"step {step} cannot be recorded: its changes are in an open SQLAlchemy transaction, and a "
                          "retry would skip the step after a rollback; commit inside the step")
-    if any(map(_is_open, transactions)):  # Working programs do this, so it cannot be an error.
-        warn(f"step {step} has submitted a job in a transaction that is still open; after a rollback, a retry skips "
-             "the step and that job is lost; commit inside the step, or submit outside it")
+    if any(map(_has_uncommitted_job, transactions)):
+        raise Unstorable(f"step {step} cannot be recorded: it has submitted a job in a transaction that is still open, "
+                         "and a rollback would lose that job; commit inside the step, or submit outside it")

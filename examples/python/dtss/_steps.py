@@ -5,26 +5,21 @@ Steps: functions whose results are stored, so that a later attempt does not run 
 A call has two names. Both start with the name of the enclosing step, and end with the key or, from the second call on,
 with a number. The short name has function names: "pay_seller/pay#2", 'mail["a"]'. The full name has modules too:
 "@shop.pay_seller/shop.pay#2". A call is stored under its short name unless another call has taken it.
+_step_series.py chooses the numbers.
 
 The stored value is the result as JSON, with digests of the arguments and of the full name; see _packed.py.
 """
 from __future__ import annotations
 
 import contextvars
-import dataclasses
-import datetime
-import decimal
-import enum
 import functools
 import hashlib
 import inspect
 import json
 import os
-import pathlib
 import re
 import sys
 import threading
-import uuid
 from contextlib import contextmanager, suppress
 from typing import Any, Callable, Counter, Dict, Iterator, List, NamedTuple, Optional, Set, Tuple, Union
 
@@ -32,17 +27,23 @@ from . import _declared as c
 from . import _numbers, _packed, _step_django, _step_tx
 from ._attempt import Attempt, _Declined, current, log, running
 from ._call import Shape, from_json, is_interactive, is_json, name_of, to_result
+from ._control import Fatal
 from ._exceptions import Error, Refused, Unstorable, outages
 from ._findings import Findings
 from ._interrupt import aside
 from ._models import UnknownField
 from ._packed import unpack_step
 from ._safe_points import interruptible
+from ._step_arguments import Arguments, Objects, describe, digest, state_of
+from ._step_series import Series
 
 Key = Union[None, bool, str, Callable[..., Any]]
-VALUE_TYPES = (enum.Enum, datetime.date, datetime.time, datetime.timedelta, decimal.Decimal, uuid.UUID,
-               pathlib.PurePath, complex, range)
+Group = Tuple[str, bytes]  # a full name without its last number or key, and a digest of arguments
 FULL = "@"  # the first character of a full name
+SHORTENED_MIN = c.DTSS_NAME_LEN_MAX - 3  # the least size of a name that _fit() has shortened
+GAP_MAX = 100  # consecutive numbers without a record, after which the search for shortened names ends
+USE_KEY = ("identify each call with @q.step(key=...); a retry of this job then repeats the completed calls "
+           "that it cannot recognize")
 
 _defined: Dict[str, Set[str]] = {}  # the identities of this process's steps, by short name
 
@@ -55,6 +56,15 @@ class Path(NamedTuple):
     unique: bool = True  # No other steps of this process have the same short names.
     pinned: bool = False  # One of the steps has a name= that does not mention a module.
 
+    def inner(self, step: Step) -> Path:
+        """Return the path of the first call of a step within this one."""
+        short, full = (self.short + "/", self.full + "/") if self.short else ("", FULL)
+        return Path(short + step.name, full + step.identity, self.unique and len(_defined[step.name]) == 1,
+                    self.pinned or step.identity == step.name)
+
+    def plus(self, suffix: str) -> Path:
+        return self._replace(short=self.short + suffix, full=self.full + suffix)
+
 
 _parent: contextvars.ContextVar[Tuple[Optional[Attempt], Path]] = contextvars.ContextVar("dtss.step",
                                                                                          default=(None, Path()))
@@ -66,7 +76,7 @@ class Call(NamedTuple):
     digest: bytes
     stored: Optional[bytes]
     values: Optional[List[Any]]  # the arguments, unless the call has a key
-    group: Tuple[str, str, bytes]  # the enclosing call, the step and the digest
+    group: Group
 
 
 class Steps:
@@ -76,52 +86,119 @@ class Steps:
         self.work, self.hub = attempt._work, attempt._host.connection()
         self.unsent = self.hub.steps(self.work)  # An attempt's record begins with the steps that it inherits.
         self.values = dict(self.unsent)
+        self.adopted: Dict[str, bytes] = {}  # the records that keyed calls have taken over from calls without a key
         self.deferred: Dict[str, _step_django.Deferred] = {}
-        self.uncommitted: Dict[Tuple[str, str, bytes], List[Tuple[Call, _step_django.Deferred]]] = {}  # by group
+        self.uncommitted: Dict[Group, List[Tuple[Call, _step_django.Deferred]]] = {}
         self.offset = 0
-        self.calls: Counter[str] = Counter()  # by full name
+        self.series: Dict[str, Series] = {}  # by the full name of the first call
+        self.objects: Dict[Group, Dict[Any, Tuple[str, Objects]]] = {}  # the name and objects of a call, by its code
+        self.refusal: Optional[Fatal] = None  # It fails the job, even if the job catches it.
         self.taken: Dict[str, str] = {}  # the full name of the call that uses each short name in this attempt
         self.callers: Dict[str, Tuple[Step, Any]] = {}  # the step and the object of each keyed call, by full name
         self.counts: Counter[str] = Counter()  # data 0.2: calls are counted by function name
         self.positions = {name: at for at, (name, _) in enumerate(self.unsent)}
         self.flat = {name: None for name, value in self.unsent if _is_flat(name, value)}  # not yet replayed, in order
         self.inherited: Dict[str, Set[str]] = {}  # the short names of stored steps, by enclosing step
+        self.numbers: Dict[str, Set[int]] = {}  # the numbers in stored names, by the text before them
         for name, _ in self.unsent:
+            stem, _, number = name.rpartition("#")
+            if number.isdecimal():
+                self.numbers.setdefault(stem, set()).add(int(number))
             scope, _, last = _unquoted(name).rpartition("/")
-            if not name.startswith(FULL) and len(name.encode()) < c.DTSS_NAME_LEN_MAX - 3:  # not shortened
+            if not name.startswith(FULL) and len(name.encode()) < SHORTENED_MIN:
                 self.inherited.setdefault(scope, set()).add(_label(last))
         self.naming, self.writing = threading.Lock(), threading.Lock()
 
-    def find(self, parent: Path, step: Step, key: Optional[str]) -> Tuple[Path, str]:
+    def refuse(self, problem: str) -> Fatal:
+        """Return the error for a call that can neither run nor be replayed safely."""
+        self.refusal = self.refusal or Fatal(problem)
+        return self.refusal
+
+    def find_unkeyed(self, parent: Path, step: Step, arguments: Arguments) -> Tuple[Path, str]:
         """Return the path of the next call and the name of its record."""
         with self.naming:
-            short, full = (parent.short + "/", parent.full + "/") if parent.short else ("", FULL)
-            full, suffix = full + step.identity, key
-            if suffix is None:
-                self.calls[full] += 1
-                suffix = _numbered("", self.calls[full])
-            path = Path(short + step.name + suffix, full + suffix, parent.unique and len(_defined[step.name]) == 1,
-                        parent.pinned or step.identity == step.name)
+            first, flat = parent.inner(step), _numbered(step.name, self.counts[step.name] + 1)
+            series = self._series(first)
+            number = series.take_next() if flat in self.flat else series.take(arguments)
+            if number is None:
+                raise self.refuse(f"step {first.short} was completed with other arguments in an earlier attempt, so "
+                                  f"running this call could do its work twice; {USE_KEY}")
+            path = first.plus(_numbered("", number))
             name = self._choose(path)
-            if key is None:
-                flat = _numbered(step.name, self.counts[step.name] + 1)
-                if name not in self.values and flat in self.flat:
-                    name = flat
-                if name == flat or not parent.short:
-                    self.counts[step.name] += 1
-            if name in self.positions:
-                self._pass(name)
+            if name not in self.values and flat in self.flat:
+                name = flat
+            if name == flat or not parent.short:
+                self.counts[step.name] += 1
+            self._pass(name)
             return path, name
 
-    def _choose(self, path: Path) -> str:
+    def find_keyed(self, parent: Path, step: Step, key: str, same_call: Optional[bytes]) -> Tuple[Path, str]:
+        """If the step had no key in an earlier attempt, the call gets the record with the digest `same_call`."""
+        with self.naming:
+            first = parent.inner(step)
+            path = first.plus(key)
+            name = self._choose(path)
+            is_new = name not in self.values and name not in self.adopted
+            if same_call and is_new and (number := self._series(first).take_recorded(same_call)):
+                self.adopted[name] = self.values[self._recorded(first.plus(_numbered("", number)))]
+            self._pass(name)
+            return path, name
+
+    def _series(self, first: Path) -> Series:
+        if first.full not in self.series:
+            self.series[first.full] = Series(self._numbered_records(first) if self.positions else {})
+        return self.series[first.full]
+
+    def _numbered_records(self, first: Path) -> Dict[int, bytes]:
+        """Return the digests of the stored calls of a step. A shortened name does not show its number."""
+        records: Dict[int, bytes] = {}
+
+        def add(number: int) -> None:
+            if (name := self._recorded(first.plus(_numbered("", number)))) in self.positions:
+                records[number] = unpack_step(self.values[name]).arguments
+
+        for number in {1, *self.numbers.get(first.short, ()), *self.numbers.get(first.full, ())}:
+            add(number)
+        if len(f"{first.full}#{c.DTSS_STEPS_BYTES_MAX}".encode()) > c.DTSS_NAME_LEN_MAX:
+            number, last = 1, max(records, default=0)
+            while (number := number + 1) <= last + GAP_MAX:
+                add(number)
+                last = max(last, number) if number in records else last
+        return records
+
+    def _recorded(self, path: Path) -> str:
+        """Return the name of the record of this path, or an empty string."""
         short, full = _fit(path.short), _fit(path.full)
         if full in self.values:
             return full
-        if short in self.values:
-            owner = unpack_step(self.values[short]).full_name
-            if owner != _digest(path.full) and not (owner and path.pinned and path.unique):
-                return full
+        owner = unpack_step(self.values.get(short, b"")).full_name
+        return short if owner and (owner == digest(path.full) or (path.pinned and path.unique)) else ""
+
+    def _choose(self, path: Path) -> str:
+        short, full = _fit(path.short), _fit(path.full)
+        if (full in self.values or short in self.values) and self._recorded(path) != short:
+            return full
         return short if self.taken.setdefault(short, full) == full else full
+
+    def check_objects(self, call: Call, code: Any, objects: List[Any]) -> None:
+        """Refuse a call that a retry could not tell from an earlier one, because they differ only in objects."""
+        with self.naming:
+            calls = self.objects.setdefault(call.group, {})
+            name, earlier = calls.get(code, ("", None))
+            if earlier is None or (name in self.deferred and self.deferred[name].is_rolled_back()):
+                calls[code] = call.name, Objects(objects)
+                return
+        if (other := earlier.first_other(objects)) is not None:
+            raise self.refuse(f"two calls of step {_label(call.name)} differ only in an object of type "
+                              f"{type(other).__name__}, so a retry could not tell them apart; {USE_KEY}")
+
+    def note_failure(self, call: Call) -> None:
+        """The job may repeat a call that has failed, also with other objects, such as a new connection."""
+        if call.values is not None:
+            with self.naming:
+                self.series[call.group[0]].failed.add(call.digest)
+                calls = self.objects.get(call.group, {})
+                self.objects[call.group] = {code: each for code, each in calls.items() if each[0] != call.name}
 
     def orphans(self, parent: Path, path: Path) -> List[str]:
         """Return the stored steps that a call without a record may have replaced: their functions are gone."""
@@ -135,7 +212,7 @@ class Steps:
         data 0.2: all calls of a function are numbered together, nested or not, and a step follows the steps that it
         called. So earlier records that were not replayed belong to this step, and their numbers are used up.
         """
-        while self.flat:
+        while self.flat and name in self.positions:
             first = next(iter(self.flat))
             if self.positions[first] > self.positions[name]:
                 break
@@ -147,7 +224,7 @@ class Steps:
         """Within its own transaction, a step that waits for the commit counts as completed."""
         deferred = self.deferred.get(name)
         if name in self.values or deferred is None or deferred.is_rolled_back():
-            return self.values.get(name)
+            return self.values.get(name, self.adopted.get(name))
         return deferred.value
 
     def watch(self, call: Call, deferred: _step_django.Deferred) -> None:
@@ -156,7 +233,7 @@ class Steps:
             with self.naming:
                 self.uncommitted.setdefault(call.group, []).append((call, deferred))
 
-    def repeated(self, group: Tuple[str, str, bytes], values: List[Any]) -> Optional[Tuple[Path, str]]:
+    def repeated(self, group: Group, values: List[Any]) -> Optional[Tuple[Path, str]]:
         """Return the path and the name of an equal call that was rolled back. The next attempt may call only once."""
         with self.naming:
             calls = self.uncommitted.get(group, [])
@@ -226,34 +303,6 @@ def _fit(name: str) -> str:
     return text[:c.DTSS_NAME_LEN_MAX - 33].decode(errors="ignore") + "~" + hashlib.sha256(text).hexdigest()[:32]
 
 
-def _describe(value: Any, opaque: List[str]) -> str:
-    """Return a text that is the same in every process. Types whose values cannot be compared are added to opaque."""
-    if isinstance(value, VALUE_TYPES):
-        return f"{type(value).__name__}({json.dumps(str(value))})"
-    if value is None or isinstance(value, (str, int, float)):
-        return json.dumps(value)
-    if isinstance(value, (bytes, bytearray)):
-        return f"bytes({hashlib.sha256(value).hexdigest()[:32]})"
-    if isinstance(value, (list, tuple)):
-        return "[" + ",".join(_describe(item, opaque) for item in value) + "]"
-    if isinstance(value, (set, frozenset)):
-        return "{" + ",".join(sorted(_describe(item, opaque) for item in value)) + "}"
-    if isinstance(value, dict):
-        return "{" + ",".join(sorted(f"{_describe(k, opaque)}:{_describe(v, opaque)}" for k, v in value.items())) + "}"
-    if dataclasses.is_dataclass(value) and not isinstance(value, type):
-        return _describe({field.name: getattr(value, field.name, None) for field in dataclasses.fields(value)}, opaque)
-    opaque.append(type(value).__name__)
-    return "?"
-
-
-def _digest(values: Any) -> bytes:
-    try:
-        text = _describe(values, [])
-    except (RecursionError, RuntimeError, ValueError):  # The value contains itself, is changing, or is a huge integer.
-        text = "?"
-    return _packed.step_digest(text)
-
-
 def _warn(attempt: Attempt, text: str) -> bool:
     """Add the warning to the job's log, once per attempt. Return whether it is new."""
     if text in attempt._warnings:
@@ -278,10 +327,9 @@ def _identity(function: Callable[..., Any], name: Optional[str]) -> str:
 
 
 class Step:
-    def __init__(self, function: Callable[..., Any], name: Optional[str], key: Key, strict: bool,
-                 known: Counter[str]) -> None:
+    def __init__(self, function: Callable[..., Any], name: Optional[str], key: Key, known: Counter[str]) -> None:
         """`known` counts the queue's steps by identity, except those that a job defines anew in every attempt."""
-        self.function, self.key, self.strict = function, key, strict
+        self.function, self.key = function, key
         self.identity, self.named = _identity(function, name), name is not None
         self.name = function.__name__ if name is None else name.rpartition(".")[2]
         try:
@@ -293,6 +341,7 @@ class Step:
                 or (isinstance(key, str) and key in self.signature.parameters)):
             raise ValueError(f"step {self.name}: key={key!r}: expected a function of the step's arguments, "
                              "the name of a parameter, or True for all arguments")
+        self.is_made_by_job = current() is not None
         self.twin = 0  # tells apart the functions that one factory has made
         # A module that is loaded again may redefine its functions. Lambdas, closures and methods exist side by side.
         has_twins = self.named or inspect.ismethod(function) or "<" in function.__qualname__
@@ -303,36 +352,34 @@ class Step:
         if not running and has_twins:
             self.twin = known[self.identity]
             if self.twin and (key or self.named):
-                raise self._duplicate()
+                raise Error(self._duplicate())
             known[self.identity] += 1
         _defined.setdefault(self.name, set()).add(self.identity)
         _step_tx.listen()
 
-    def _duplicate(self) -> Error:
-        return Error(f"{self.identity}: two steps have this name, so one would get the results of the other; "
-                     "give each its own with @q.step(name=...)")
+    def _duplicate(self) -> str:
+        return (f"{self.identity}: two steps have this name, so one would get the results of the other; "
+                "give each its own with @q.step(name=...)")
 
     def attempt(self) -> Optional[Attempt]:
-        """Return the attempt that records this call. If a job seems to be the caller but none is known, report it."""
+        """Return the attempt that records this call, or None outside a job. Raise if its job cannot record it."""
         attempt = current()
         if attempt in running:
             return attempt
-        suspects = list(running)
-        in_main = threading.current_thread() is threading.main_thread()
         if attempt is not None:
-            reason, suspects = "its job has already ended", []
-        elif suspects and suspects[0]._pid != os.getpid():
-            reason = "it was called in a child process of the job"
-        elif suspects and not in_main:
-            reason = ("it was called in a thread that belongs to no job; if a job started the call, "
-                      "use pool.submit(contextvars.copy_context().run, step, ...)")
-        else:
-            return None
-        text = f"step {self.name} is not recorded: {reason}"
-        if self.strict:
-            raise Error(text)
-        if len(suspects) != 1 or _warn(suspects[0], text):
-            log.warning("dtss: %s", text)
+            raise Error(f"step {self.name} cannot be recorded: job {attempt.job} has already ended; "
+                        "let the job wait for the call")
+        suspects = list(running)
+        if suspects and suspects[0]._pid != os.getpid():
+            if any(each._thread == threading.get_ident() for each in suspects):  # That thread has forked.
+                raise Error(f"step {self.name} cannot be recorded in a child process of the job; "
+                            "make the function that starts the process a step instead")
+        elif suspects and threading.current_thread() is not threading.main_thread():
+            # The thread may just as well serve a web request, which must not fail because a job is running.
+            text = (f"step {self.name} is not recorded: it was called in a thread that belongs to no job; if a job "
+                    "started the call, use pool.submit(contextvars.copy_context().run, step, ...)")
+            if len(suspects) != 1 or _warn(suspects[0], text):
+                log.warning("dtss: %s", text)
         return None
 
     def _key(self, values: Dict[str, Any], args: Tuple[Any, ...], kwargs: Dict[str, Any]) -> Optional[str]:
@@ -344,10 +391,10 @@ class Step:
             parts = list(values.values())
         else:
             return None
-        opaque: List[str] = []
-        text = _describe(parts, opaque)
+        opaque: List[Any] = []
+        text = describe(parts, opaque)
         if opaque:
-            raise Error(f"step {self.name}: a value of type {opaque[0]} cannot be part of a key; "
+            raise Error(f"step {self.name}: a value of type {type(opaque[0]).__name__} cannot be part of a key; "
                         "pass key= a function that returns a string or a number")
         return text
 
@@ -361,38 +408,38 @@ class Step:
             values = given = {**{str(at): value for at, value in enumerate(args)}, **kwargs}
         owner, parent = _parent.get()
         parent = parent if owner is attempt else Path()
-        key, digest = self._key(values, args, kwargs), _digest([self.twin, *given.values()])
-        group, arguments = (parent.full, self.identity, digest), list(values.values())
-        path, name = steps.repeated(group, arguments) or steps.find(parent, self, key)
-        stored = steps.stored(name)
-        if key is not None:
-            self._check_caller(attempt, steps, path, values.get("self", values.get("cls")))
-        if stored is None:
+        key, arguments = self._key(values, args, kwargs), Arguments.of(self.twin, given, [*self.signature.parameters])
+        group = parent.inner(self).full, arguments.digest
+        if key is None:
+            listed = list(values.values())
+            path, name = steps.repeated(group, listed) or steps.find_unkeyed(parent, self, arguments)
+            call = Call(path, name, arguments.digest, steps.stored(name), listed, group)
+            if objects := arguments.opaque + self._own_objects():
+                steps.check_objects(call, getattr(self.function, "__code__", None), objects)
+        else:
+            key_may_use_object = callable(self.key) and bool(arguments.opaque)
+            path, name = steps.find_keyed(parent, self, key, None if key_may_use_object else arguments.digest)
+            call = Call(path, name, arguments.digest, steps.stored(name), None, group)
+            self._check_caller(steps, path, values.get("self", values.get("cls")))
+        if call.stored is None:
             for orphan in steps.orphans(parent, path):
                 _report(attempt, f"an earlier attempt completed a step named {orphan} that this worker has not "
                                  f"defined; if it was renamed or moved, it runs again unless it has name={orphan!r}")
-        elif not digest.startswith(unpack_step(stored).arguments) and (key is None or self.strict):
-            self._doubt(attempt, f"step {name} was recorded with different arguments, so its stored result may belong "
-                                 "to another call" + self._advice())
-        return Call(path, name, digest, stored, arguments if key is None else None, group)
+        return call
 
-    def _advice(self) -> str:
-        return "" if self.key else "; use @q.step(key=...) to identify the step by its arguments"
+    def _own_objects(self) -> List[Any]:
+        """The steps that a job makes in a loop have one name, and differ in their closure or their object."""
+        return [getattr(self.function, "__self__", self.function)] if self.is_made_by_job else []
 
-    def _check_caller(self, attempt: Attempt, steps: Steps, path: Path, receiver: Any) -> None:
+    def _check_caller(self, steps: Steps, path: Path, receiver: Any) -> None:
         """A key that comes again must come from the same function and, for a method, from an equal object."""
         step, first = steps.callers.setdefault(path.full, (self, receiver))
         same_code = getattr(step.function, "__code__", step) is getattr(self.function, "__code__", self)
         if step is not self and not (self.named and same_code):
-            raise self._duplicate()
-        if first is not receiver and _state(first) != _state(receiver):
-            self._doubt(attempt, f"step {path.short} was called on two different objects, but runs only once for this "
-                                 "key; if it should run for each object, make the object part of the key")
-
-    def _doubt(self, attempt: Attempt, text: str) -> None:
-        if self.strict:
-            raise Error(text)
-        _report(attempt, text)
+            raise steps.refuse(self._duplicate())
+        if first is not receiver and state_of(first) != state_of(receiver):
+            raise steps.refuse(f"step {path.short} was called on two different objects, but runs only once for this "
+                               "key; pass key= a function that also identifies the object")
 
     def unpack(self, attempt: Attempt, value: bytes) -> Any:
         stored = unpack_step(value)
@@ -423,14 +470,9 @@ class Step:
             result = json.loads(json.dumps(data))
         if mark:
             value = mark + to_result(result, what, c.DTSS_STEP_VALUE_LEN_MAX - len(mark))
-        value += call.digest + _digest(call.path.full)
+        value += call.digest + digest(call.path.full)
         name = call.name if len(value) <= c.DTSS_STEP_VALUE_LEN_MAX else _fit(call.path.full)
         return name, value[:c.DTSS_STEP_VALUE_LEN_MAX]
-
-
-def _state(value: Any) -> Tuple[type, bytes]:
-    attributes = getattr(value, "__dict__", None)
-    return value if isinstance(value, type) else type(value), _digest(attributes or value)
 
 
 def _report(attempt: Attempt, text: str) -> None:
@@ -452,11 +494,14 @@ def _steps_of(attempt: Attempt) -> Steps:
 
 
 @contextmanager
-def _inside(attempt: Attempt, call: Call) -> Iterator[None]:
+def _inside(attempt: Attempt, steps: Steps, call: Call) -> Iterator[None]:
     token = _parent.set((attempt, call.path))
     try:
-        with _step_tx.rejecting_uncommitted(call.name, functools.partial(_report, attempt)):
+        with _step_tx.rejecting_uncommitted(call.name):
             yield
+    except BaseException:
+        steps.note_failure(call)
+        raise
     finally:
         _parent.reset(token)
 
@@ -486,7 +531,7 @@ def _sync_wrapper(step: Step) -> Callable[..., Any]:
             return step.unpack(attempt, call.stored)
         before = _step_django.marks()
         try:
-            with _inside(attempt, call):
+            with _inside(attempt, steps, call):
                 result = interruptible(function, *args, **kwargs)
         except Exception:
             steps.watch_unrecorded(call, before)
@@ -511,7 +556,7 @@ def _async_wrapper(step: Step) -> Callable[..., Any]:
             return step.unpack(attempt, call.stored)
         before = await _in_django(_step_django.marks) or {}
         try:
-            with _inside(attempt, call):
+            with _inside(attempt, steps, call):
                 result = await function(*args, **kwargs)
         except Exception:
             await _in_django(steps.watch_unrecorded, call, before)

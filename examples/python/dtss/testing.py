@@ -12,7 +12,7 @@ but before its result is stored, and once after the result is stored.
 
 Set dtss_inline.hooks = True to run a queue's start hooks before its first job, and its stop hooks after the test.
 
-A step that is replayed with different arguments, or that cannot be recorded, causes a StepWarning.
+A step that was renamed, or that is called in a thread without the job's context, causes a StepWarning.
 """
 from __future__ import annotations
 
@@ -43,7 +43,7 @@ class Killed(BaseException):
 
 
 class StepWarning(UserWarning):
-    """A step was replayed with different arguments or could not be recorded."""
+    """A step was renamed, or was not recorded because its thread lacks the job's context."""
 
 
 class Inline(InlineHub):

@@ -65,7 +65,7 @@ def run_step(q, shop, function):
     """Call a step in a transaction that is then rolled back, in two attempts. Return the job and the number of runs."""
     runs = []
 
-    @q.step
+    @q.step(key=lambda session, order: 1)  # A retry does not find an order that the step has deleted.
     def step(session, order):
         runs.append(function(session, order))
 

@@ -82,11 +82,11 @@ def test_steps_without_keys_from_one_factory_are_matched_by_order(memory):
     def branch():
         return [card(1), fail_once()] if dtss.current().number == 1 else voucher(1)
 
-    with pytest.raises(dtss.Failed, match="may belong to another call"):
+    with pytest.raises(dtss.Failed, match="was completed with other arguments"):
         run(memory, branch)
 
 
-def test_one_key_on_two_objects_is_reported(memory, caplog):
+def test_one_key_on_two_objects_is_refused(memory):
     class Gateway:
         def __init__(self, kind):
             self.kind = kind
@@ -95,9 +95,9 @@ def test_one_key_on_two_objects_is_reported(memory, caplog):
         def refund(self, o):
             return self.kind
 
-    run(memory, lambda: [Gateway("card").refund(1), Gateway("card").refund(1), Gateway("card").refund(2),
-                         Gateway("voucher").refund(2)])
-    assert caplog.text.count("two different objects") == 1 and "step refund[2] was called on" in caplog.text
+    with pytest.raises(dtss.Failed, match=r"step refund\[2\] was called on two different objects"):
+        run(memory, lambda: [Gateway("card").refund(1), Gateway("card").refund(1), Gateway("card").refund(2),
+                             Gateway("voucher").refund(2)])
 
 
 @pytest.mark.parametrize("stored, expected", [(["send"], ["b"]), (["send", "send#2"], [])])

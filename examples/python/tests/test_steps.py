@@ -107,20 +107,14 @@ def test_bad_keys_are_rejected(memory):
         run(memory, lambda: memory.step(key=True)(lambda to: 1)(object()))
 
 
-def test_a_replay_with_different_arguments_is_logged(place):
-    q = dtss.open("jobs.db")
-    assert run(q, mailer(q)[1]) == ["a"]
-    assert "warning: step mail was recorded with different arguments" in place.dtss("logs", "--stderr", "1")
-    q.close()
+@pytest.mark.parametrize("strict", [False, True])
+def test_a_replay_with_different_arguments_fails(memory, strict):
+    with pytest.raises(dtss.Failed, match="step mail was completed with other arguments.*key="):
+        run(memory, mailer(memory, strict=strict)[1])
 
 
-def test_a_replay_with_different_arguments_fails_a_strict_step(memory):
-    with pytest.raises(dtss.Failed, match="step mail was recorded with different arguments"):
-        run(memory, mailer(memory, strict=True)[1])
-
-
-def test_the_fixture_reports_a_replay_with_different_arguments(memory, dtss_inline):
-    with pytest.warns(dtss.testing.StepWarning, match="step mail was recorded with different arguments"):
+def test_the_fixture_fails_a_replay_with_different_arguments(memory, dtss_inline):
+    with pytest.raises(dtss.Failed, match="step mail was completed with other arguments"):
         run(memory, mailer(memory)[1])
 
 
@@ -161,13 +155,11 @@ def test_async_steps_are_recorded_and_scoped(memory):
 def test_a_step_in_a_thread_pool_is_recorded_or_says_why_not(memory, caplog):
     calls = []
     step = memory.step(key=True)(lambda n: calls.append(n))
-    strict = memory.step(strict=True)(lambda: None)
 
     def task():
         with ThreadPoolExecutor(2) as pool:
             pool.submit(contextvars.copy_context().run, step, "with context").result()
             pool.submit(step, "without").result()
-            assert "is not recorded" in str(pool.submit(strict).exception())
         fail_once()
 
     run(memory, task)

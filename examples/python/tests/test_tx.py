@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: MIT
 """Jobs that are submitted in the application's own transaction."""
 import sqlite3
+import sys
 import time
+from contextlib import closing
 
 import dtss
 import pytest
@@ -162,8 +164,9 @@ def test_a_committed_key_matches_after_a_deploy_has_changed_the_policy(on_file, 
     db.close()
 
 
+@pytest.mark.parametrize("options", [{}, dict(autocommit=False)] if sys.version_info >= (3, 12) else [{}])
 @pytest.mark.parametrize("commits", [True, False])
-def test_a_step_that_leaves_its_job_uncommitted_warns(shop, caplog, commits):
+def test_a_step_that_leaves_its_job_uncommitted_raises(shop, commits, options):
     q, echo, _ = shop
 
     @q.step
@@ -171,16 +174,17 @@ def test_a_step_that_leaves_its_job_uncommitted_warns(shop, caplog, commits):
         echo.submit(1, tx=db)
         if commits:
             db.commit()
+            db.execute("SELECT * FROM sqlite_master").fetchall()
 
     @q.task
     def bill():
-        db = sqlite3.connect("shop.db")
-        receipt(db)
-        db.close()
+        with closing(sqlite3.connect("shop.db", **options)) as db:
+            receipt(db)
 
     job = bill.submit()
     q.work(until_idle=True)
-    assert job.state == "succeeded" and ("still open" in caplog.text) != commits
+    assert job.state == ("succeeded" if commits else "failed")
+    assert commits or "commit inside the step" in job.info().error
 
 
 def test_a_chain_on_a_unique_job_warns(shop):

@@ -92,3 +92,18 @@ def test_postgresql_needs_a_transaction_and_a_store(echo, with_tx, link):
     elsewhere = dtss.open(link, schema="other").task(name="echo")(echo.function)
     with pytest.raises(dtss.Error, match="has no store in schema other"):
         with_tx(lambda tx: elsewhere.asubmit(1, tx=tx))
+
+
+@pytest.mark.parametrize("commits", [True, False])
+def test_a_step_must_commit_the_job_that_it_submits(echo, with_tx, commits):
+    @echo.queue.step
+    async def receipt(tx):
+        await echo.asubmit(1, tx=tx)
+        if commits:
+            await tx.commit()
+            await tx.execute("SELECT 1" if hasattr(tx, "pgconn") else sqlalchemy.text("SELECT 1"))
+
+    job = echo.queue.task(name="bill")(lambda: with_tx(receipt)).submit()
+    echo.queue.work(until_idle=True)
+    assert job.state == ("succeeded" if commits else "failed")
+    assert commits or "commit inside the step" in job.info().error

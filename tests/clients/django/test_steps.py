@@ -123,8 +123,8 @@ OUTCOMES = """
 
     def submits():
         with transaction.atomic():
-            call(lambda: bool(child.submit("submits")))
-            call(lambda: bool(child.options(tx=connection.connection).submit("submits raw")))
+            call(lambda text: bool(child.submit(text)), "submits")
+            call(lambda text: bool(child.options(tx=connection.connection).submit(text)), "submits raw")
             if first():
                 fail()
 
@@ -194,3 +194,28 @@ def test_a_step_takes_effect_once_whatever_happens_to_the_transaction(atomic_pro
     atomic_project.worker()
     atomic_project.until(lambda: atomic_project.read("notes").count("submits") == 2)
     assert sorted(atomic_project.read("notes").splitlines()) == ["no_database", "own_hook", "submits", "submits raw"]
+
+
+def test_rows_are_told_apart_by_their_primary_keys(atomic_project):
+    atomic_project.write("shop/tasks.py", """
+        import dtss
+        from dtss.django import q
+        from shop.models import Order
+
+        @q.step
+        def ship(order):
+            return [order.email, dtss.current().number]
+
+        @q.task(retries=1, backoff=0.01)
+        def ship_all():
+            first = dtss.current().number == 1
+            receipts = [ship(order) for order in Order.objects.order_by("email" if first else "-email")]
+            assert not first
+            return receipts
+    """)
+    atomic_project.run("""
+        Order.objects.create(email="ann"), Order.objects.create(email="bob")
+        job = ship_all.submit()
+        work()
+        assert job.result(0) == [["bob", 1], ["ann", 1]], job.result(0)
+    """)
