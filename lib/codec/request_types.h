@@ -145,7 +145,7 @@
 	  ACCESS(READERS, "for this query", ROLE, ALL), NO_AUDIT, \
 	  MERGE(merge_usage), node_op_usage) \
 	X(CELLS, REQUEST_DEFERS | REQUEST_LINK, ENCODING(cells, cells, cells), \
-	  ACCESS(READERS, "for this query", ROLE, ALL), NO_AUDIT, \
+	  ACCESS(EVERYONE, "for this request", ROLE, ALL), NO_AUDIT, \
 	  ROUTE(route_local), node_op_cells) \
 	X(RELAY, REQUEST_READS, ENCODING(relay, relay, log), \
 	  ACCESS(EVERYONE, "for this request", ROLE, ALL), NO_AUDIT, \

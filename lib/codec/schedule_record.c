@@ -6,6 +6,7 @@
 #include "base/size.h"
 #include "codec/schedule_record.h"
 #include "cron/cron.h"
+#include "cron/errors.h"
 
 /* A definition and the state of a schedule as bytes, which grow as wire.h says. */
 
@@ -82,7 +83,7 @@ static int check_words(const struct dtss_schedule *def, struct dtss_problem *pro
 	if (def->when == NULL || strlen(def->when) > WHEN_LEN_MAX)
 		return plan_refuse(problem, DTSS_E_INVALID, "when", "a cron expression of at most 256 bytes");
 	if (dtss_cron_parse(&cron, def->when, &wrong) != 0)
-		return plan_refuse(problem, DTSS_E_INVALID, "when", wrong.reason);
+		return plan_refuse(problem, DTSS_E_INVALID, "when", cron_error_expected(&wrong));
 	return 0;
 }
 

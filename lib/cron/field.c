@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "cron/cron.h"
+#include "cron/errors.h"
 
 /*
  *	field    one or more of these, with commas between them
@@ -24,7 +25,7 @@ const char *cron_weekday_name(size_t day)
 }
 
 static const struct field_def {
-	const char *reason; /* when a value is none of them */
+	enum cron_error error; /* when a value is none of them */
 	const char *const *names;
 	uint32_t name_count;
 	uint32_t min;
@@ -32,12 +33,12 @@ static const struct field_def {
 	uint32_t last;  /* the greatest that may be written: Sunday is 7 too */
 	uint32_t cycle; /* a range may lead over the end: Fri-Mon */
 } field_defs[] = {
-	[CRON_SECOND] = { "the second must be 0 to 59", NULL, 0, 0, 59, 59, 0 },
-	[CRON_MINUTE] = { "the minute must be 0 to 59", NULL, 0, 0, 59, 59, 0 },
-	[CRON_HOUR] = { "the hour must be 0 to 23", NULL, 0, 0, 23, 23, 0 },
-	[CRON_DAY] = { "the day of the month must be 1 to 31, or L for the last day", NULL, 0, 1, 31, 31, 0 },
-	[CRON_MONTH] = { "the month must be 1 to 12, or Jan to Dec", month_names, 12, 1, 12, 12, 12 },
-	[CRON_WEEKDAY] = { "the weekday must be 0 to 7, or Sun to Sat", weekday_names, 7, 0, 6, 7, 7 },
+	[CRON_SECOND] = { CRON_ERROR_SECOND, NULL, 0, 0, 59, 59, 0 },
+	[CRON_MINUTE] = { CRON_ERROR_MINUTE, NULL, 0, 0, 59, 59, 0 },
+	[CRON_HOUR] = { CRON_ERROR_HOUR, NULL, 0, 0, 23, 23, 0 },
+	[CRON_DAY] = { CRON_ERROR_DAY, NULL, 0, 1, 31, 31, 0 },
+	[CRON_MONTH] = { CRON_ERROR_MONTH, month_names, 12, 1, 12, 12, 12 },
+	[CRON_WEEKDAY] = { CRON_ERROR_WEEKDAY, weekday_names, 7, 0, 6, 7, 7 },
 };
 
 /* The part of a field that is being read. */
@@ -47,13 +48,13 @@ struct field {
 	enum cron_field_kind kind;
 	const char *at;
 	const char *wrong; /* where it is wrong, and why; NULL: it is not */
-	const char *reason;
+	enum cron_error error;
 };
 
-static int refuse(struct field *f, const char *at, const char *reason)
+static int refuse(struct field *f, const char *at, enum cron_error error)
 {
 	f->wrong = at;
-	f->reason = reason;
+	f->error = error;
 	return -1;
 }
 
@@ -82,13 +83,13 @@ static int take_char(struct field *f, char c)
 }
 
 /* Numbers that are too great for anything stay that. */
-static int read_number(struct field *f, uint32_t min, uint32_t max, const char *reason, uint32_t *ret)
+static int read_number(struct field *f, uint32_t min, uint32_t max, enum cron_error error, uint32_t *ret)
 {
 	const char *from = f->at;
 
 	for (*ret = 0; is_digit(*f->at); f->at++)
 		*ret = *ret < 100000 ? *ret * 10 + (uint32_t)(*f->at - '0') : *ret;
-	return f->at == from || *ret < min || *ret > max ? refuse(f, from, reason) : 0;
+	return f->at == from || *ret < min || *ret > max ? refuse(f, from, error) : 0;
 }
 
 /* The value whose name begins with these letters, of which there are three at least; -1: none. */
@@ -111,14 +112,14 @@ static int read_value(struct field *f, uint32_t *ret)
 	int value;
 
 	if (is_digit(*f->at) || !f->def->names)
-		return read_number(f, f->def->min, f->def->last, f->def->reason, ret);
+		return read_number(f, f->def->min, f->def->last, f->def->error, ret);
 	while (is_letter(f->at[len]))
 		len++;
 	value = find_name(f->def, f->at, len);
 	if (value < 0 && len > 0 && lower(f->at[len - 1]) == 'l') /* FriL */
 		value = find_name(f->def, f->at, --len);
 	if (value < 0)
-		return refuse(f, f->at, f->def->reason);
+		return refuse(f, f->at, f->def->error);
 	f->at += len;
 	*ret = (uint32_t)value;
 	return 0;
@@ -157,7 +158,7 @@ static int read_nth(struct field *f, uint32_t first, uint32_t last)
 	uint32_t nth = 0;
 
 	if (take_char(f, '#')) {
-		if (read_number(f, 1, 5, "expected 1 to 5 after '#'", &nth) < 0)
+		if (read_number(f, 1, 5, CRON_ERROR_NTH, &nth) < 0)
 			return -1;
 	} else if (!take_char(f, 'l')) {
 		return 0;
@@ -176,7 +177,7 @@ static int read_last(struct field *f)
 		return 0;
 	if (f->kind == CRON_WEEKDAY) {
 		if (read_value(f, &value) < 0)
-			return refuse(f, f->at - 1, "expected a weekday with L, such as FriL for the last Friday");
+			return refuse(f, f->at - 1, CRON_ERROR_LAST_WEEKDAY);
 		f->e->weekdays[value % 7] |= CRON_NTH_LAST;
 		return 1;
 	}
@@ -184,8 +185,7 @@ static int read_last(struct field *f)
 		f->e->near_days |= 1;
 		return 1;
 	}
-	if (take_char(f, '-') &&
-	    read_number(f, 1, 30, "expected 1 to 30 after 'L-' (days before the last day)", &value) < 0)
+	if (take_char(f, '-') && read_number(f, 1, 30, CRON_ERROR_DAYS_LEFT, &value) < 0)
 		return -1;
 	f->e->days_left |= UINT32_C(1) << value;
 	return 1;
@@ -194,7 +194,7 @@ static int read_last(struct field *f)
 static int read_step(struct field *f, uint32_t *ret_step)
 {
 	*ret_step = 1;
-	return take_char(f, '/') ? read_number(f, 1, 100000, "expected a step of 1 to 100000 after '/'", ret_step) : 0;
+	return take_char(f, '/') ? read_number(f, 1, 100000, CRON_ERROR_STEP, ret_step) : 0;
 }
 
 /* Reads what follows the '-' of a range. The end of one that wraps is counted on into the next cycle. */
@@ -205,7 +205,7 @@ static int read_end(struct field *f, const char *from, uint32_t first, uint32_t 
 	else if (read_value(f, ret_last) < 0)
 		return -1;
 	if (*ret_last < first && !f->def->cycle)
-		return refuse(f, from, "the range ends before it begins");
+		return refuse(f, from, CRON_ERROR_RANGE);
 	*ret_last += *ret_last < first ? f->def->cycle : 0;
 	return 0;
 }
@@ -263,10 +263,10 @@ const char *cron_read_field(struct cron_expr *e, enum cron_field_kind kind, cons
 		if (rc == 0)
 			rc = read_range(&f);
 		if (rc >= 0 && *f.at != ',' && !is_end(*f.at))
-			rc = refuse(&f, f.at, f.at == from ? f.def->reason : "unexpected character");
+			rc = refuse(&f, f.at, f.at == from ? f.def->error : CRON_ERROR_CHARACTER);
 		if (rc < 0) {
 			problem->at = (size_t)(f.wrong - text);
-			problem->reason = f.reason;
+			problem->reason = cron_error_reason(f.error);
 			return NULL;
 		}
 	} while (take_char(&f, ','));

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "cron/cron.h"
+#include "cron/errors.h"
 
 #include <string.h>
 
@@ -29,10 +30,10 @@ static const char *skip_word(const char *at)
 	return at;
 }
 
-static int wrong(struct dtss_cron_problem *problem, const char *text, const char *at, const char *reason)
+static int wrong(struct dtss_cron_problem *problem, const char *text, const char *at, enum cron_error error)
 {
 	problem->at = (size_t)(at - text);
-	problem->reason = reason;
+	problem->reason = cron_error_reason(error);
 	return DTSS_E_INVALID;
 }
 
@@ -63,8 +64,7 @@ static int parse_fields(struct cron_expr *e, const char *text, struct dtss_cron_
 	const char *at = skip_blanks(text), *days = text;
 
 	if (count < 5)
-		return wrong(problem, text, text + strlen(text),
-			     "expected 5 fields (minute, hour, day, month, weekday), or 6 with seconds first");
+		return wrong(problem, text, text + strlen(text), CRON_ERROR_FIELD_COUNT);
 	e->seconds = count > 5 ? 0 : 1;
 	for (; kind <= CRON_WEEKDAY; kind++) {
 		days = kind == CRON_DAY ? at : days;
@@ -74,8 +74,8 @@ static int parse_fields(struct cron_expr *e, const char *text, struct dtss_cron_
 		at = skip_blanks(at);
 	}
 	if (*at)
-		return wrong(problem, text, at, "unexpected text after the weekday field");
-	return can_match(e) ? 0 : wrong(problem, text, days, "this date never occurs");
+		return wrong(problem, text, at, CRON_ERROR_AFTER_FIELDS);
+	return can_match(e) ? 0 : wrong(problem, text, days, CRON_ERROR_DATE);
 }
 
 /* ---- words ---- */
@@ -83,7 +83,6 @@ static int parse_fields(struct cron_expr *e, const char *text, struct dtss_cron_
 /* "90s", "1h30m"; a bare number is seconds. */
 static int parse_every(struct cron_expr *e, const char *text, const char *at, struct dtss_cron_problem *problem)
 {
-	static const char *const reason = "expected an interval from 1 second to 10 years, such as 90s or 1h30m";
 	static const char units[] = "smhdw";
 	static const int64_t sizes[] = { 1, 60, 3600, CRON_DAY_S, 7 * CRON_DAY_S };
 	const char *from = at;
@@ -96,7 +95,7 @@ static int parse_every(struct cron_expr *e, const char *text, const char *at, st
 			number = number <= EVERY_S_MAX ? number * 10 + (*at - '0') : number;
 		unit = *at ? strchr(units, *at) : NULL;
 		if (number > EVERY_S_MAX)
-			return wrong(problem, text, from, reason);
+			return wrong(problem, text, from, CRON_ERROR_INTERVAL);
 		e->at += number * (unit ? sizes[unit - units] : 1);
 		at += unit != NULL;
 		if (!unit)
@@ -104,7 +103,7 @@ static int parse_every(struct cron_expr *e, const char *text, const char *at, st
 	}
 	at = skip_blanks(at);
 	if (*at || e->at < 1 || e->at > EVERY_S_MAX)
-		return wrong(problem, text, *at ? at : from, reason);
+		return wrong(problem, text, *at ? at : from, CRON_ERROR_INTERVAL);
 	e->kind = CRON_EVERY;
 	return 0;
 }
@@ -135,7 +134,7 @@ static int parse_once(struct cron_expr *e, const char *text, const char *at, str
 	int utc;
 
 	if (cron_read_date(at, &at, &e->at) < 0 || (utc = parse_offset(e, &at)) < 0 || *skip_blanks(at))
-		return wrong(problem, text, from, "expected a time such as 2027-01-05 03:00");
+		return wrong(problem, text, from, CRON_ERROR_TIME);
 	e->kind = utc ? CRON_ONCE_UTC : CRON_ONCE;
 	return 0;
 }
@@ -150,7 +149,7 @@ static int parse_word(struct cron_expr *e, const char *text, const char *at, str
 	if (len == 3 && memcmp(at, "@at", 3) == 0)
 		return parse_once(e, text, rest, problem);
 	if (*rest)
-		return wrong(problem, text, rest, "unexpected text after the @ keyword");
+		return wrong(problem, text, rest, CRON_ERROR_AFTER_KEYWORD);
 	if (len == 7 && memcmp(at, "@reboot", 7) == 0) {
 		e->kind = CRON_REBOOT;
 		return 0;
@@ -158,9 +157,7 @@ static int parse_word(struct cron_expr *e, const char *text, const char *at, str
 	for (size_t i = 0; i < sizeof words / sizeof words[0]; i++)
 		if (strlen(words[i].word) == len && memcmp(words[i].word, at, len) == 0)
 			return parse_fields(e, words[i].fields, problem);
-	return wrong(problem, text, at,
-		     "expected @hourly, @daily, @weekly, @monthly, @yearly, @every INTERVAL, @at "
-		     "TIME or @reboot");
+	return wrong(problem, text, at, CRON_ERROR_KEYWORD);
 }
 
 int dtss_cron_parse(struct dtss_cron *ret_cron, const char *text, struct dtss_cron_problem *problem)

@@ -117,6 +117,7 @@ struct hub_schedule_entry {
 	struct dtss_task_spec *spec; /* NULL: it submits a workflow, or a task for each worker */
 	uint32_t is_paused;
 	uint32_t is_dynamic;
+	int64_t created_ns;
 	int64_t next_ns;
 	int64_t last_ns;
 	uint64_t last_task;
@@ -336,6 +337,8 @@ int hub_grace_ms(struct hub *hub);                 /* how long an attempt may ta
 int hub_stopping(struct hub *hub, uint64_t fence); /* as dtss_node_stopping(), but 2 after a timeout */
 /* Like hub_stopping(), for a caller that does not tell the handler. A success then still survives a lost lease. */
 int hub_must_stop(struct hub *hub, uint64_t fence);
+/* Returns 1 if the attempt's task was cancelled, 0 if not, or DTSS_E_CLOSED. */
+int hub_is_cancelled(struct hub *hub, uint64_t fence);
 /* As dtss_node_stop_by(), and sends the heartbeat at once. */
 int hub_stop_by(struct hub *hub, uint64_t stop_ms);
 /* Restricts the worker and its lists to these queues, from the next change of its tags. Returns the tags that this takes. */

@@ -45,6 +45,7 @@ static int schedules_add(struct schedules *found, const struct dtss_schedule_vie
 	entry->zone = schedules_append(&at, schedule->zone);
 	entry->is_paused = view->paused != 0;
 	entry->is_dynamic = schedule->dynamic != 0;
+	entry->created_ns = view->created_ns;
 	entry->next_ns = view->next_ns;
 	entry->last_ns = view->last_ns;
 	entry->last_task = view->last_task.v;

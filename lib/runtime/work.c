@@ -226,6 +226,17 @@ int hub_must_stop(struct hub *h, uint64_t fence)
 	return rc;
 }
 
+int hub_is_cancelled(struct hub *h, uint64_t fence)
+{
+	int rc;
+
+	if (hub_enter(h) < 0)
+		return DTSS_E_CLOSED;
+	rc = dtss_private_is_cancelled(h->node, fence);
+	pthread_mutex_unlock(&h->lock);
+	return rc;
+}
+
 int hub_grace_ms(struct hub *h)
 {
 	uint64_t grace_ms;

@@ -455,6 +455,9 @@ class Hub:
         """Like stopping(), for a caller that does not tell the job. Its result then still survives a lost lease."""
         return int(_lib.hub_must_stop(self._hub, work.fence)) != 0
 
+    def is_cancelled(self, work: Work) -> bool:
+        return int(_lib.hub_is_cancelled(self._hub, work.fence)) == 1
+
     def timed_out(self, work: Work) -> bool:
         return int(_lib.hub_must_stop(self._hub, work.fence)) == 2
 

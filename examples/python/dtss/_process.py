@@ -34,7 +34,7 @@ from ._interrupt import interruptibly, time_left
 from ._native import Hub
 from ._output import Output
 from ._records import RELEASED, Outcome, Work
-from ._worker import GRACE_S, Worker, log_return
+from ._worker import GRACE_S, Worker, describe_stop, log_return
 
 POLL_MS = 50  # how often a running job is checked for a timeout, a cancellation or a dead process
 REAP_S = 0.002
@@ -45,6 +45,8 @@ START_S = 600.0  # for the start hooks of one child
 FROM_OUTSIDE = (signal.SIGKILL, signal.SIGTERM, signal.SIGINT, signal.SIGHUP)
 STOPPED = Outcome(cause=c.DTSS_CAUSE_CANCEL)
 STOP_REASONS: Tuple[StopReason, ...] = get_args(StopReason)
+STOP_MESSAGES = {"cancel": "the job was cancelled or lost its lease", "timeout": "the job timed out",
+                 "shutdown": "the worker's stop timeout has passed"}
 
 # Held while forking, and while logging: a child must not inherit a stream that another lane has locked.
 _forking = threading.RLock()
@@ -155,7 +157,7 @@ class Child:
             self._cancel_queries()
         if self.stop[0] and self.interruptible:
             self.interruptible = False
-            raise Stopped("the job timed out, was cancelled or lost its lease", reason=self.stop_reason())
+            raise Stopped(STOP_MESSAGES[self.stop_reason()], reason=self.stop_reason())
 
     @contextmanager
     def _handling_soft_timeout(self) -> Iterator[None]:
@@ -458,10 +460,9 @@ class ProcessRunner:
         process.channel.send(getattr(self.worker, method)(work.fence, argument))
         return None
 
-    def _report(self, work: Work, text: str, has_failed: bool = False) -> None:
+    def _report(self, work: Work, text: str, level: int = logging.WARNING) -> None:
         self.lines.append(f"dtss: job {work.task} ({work.name}) {text}")
         if not self.worker.aborted:
-            level = failure_level(self.worker, work) if has_failed else logging.WARNING
             with _forking:
                 log.log(level, self.lines[-1])  # Sentry groups events by their format string.
 
@@ -470,14 +471,16 @@ class ProcessRunner:
         grace, timeout = min(GRACE_S, self.worker.hub.grace_ms() / 1000), work.timeout_ms / 1000
         stop_reason = self.worker.stop_reason(work)
         timed_out = stop_reason == "timeout"
-        reason = f"timed out after {timeout:g} s" if timed_out else "was cancelled or lost its lease"
+        level, reason = describe_stop(self.worker, work)
+        if timed_out:
+            reason += f" after {timeout:g} s"
         if stop_reason == "shutdown":
             reason = "is handed back, because the worker's stop timeout has passed"
         if has_stalled := timed_out and process.stall.has_happened():
-            reason += " because of an outage, and will run again"
+            level, reason = logging.WARNING, reason + " because of an outage, and will run again"
         process.stop[0] = 1 + STOP_REASONS.index(stop_reason)
         process.send_signal(signal.SIGTERM)
-        self._report(work, f"{reason}; sent SIGTERM to its process group", timed_out and not has_stalled)
+        self._report(work, f"{reason}; sent SIGTERM to its process group", level)
         outcome, deadline = None, time.monotonic() + grace
         with suppress(EOFError, OSError):
             while outcome is None and time.monotonic() < deadline:
@@ -504,7 +507,8 @@ class ProcessRunner:
         if lost and not self.worker.stop.is_set():
             with suppress(Refused):
                 lost = self.worker.hub.task(work.task).lost + 1 < c.DTSS_LOST_MAX_DEFAULT
-        self._report(work, f"{'will run again' if lost else 'failed'}: {detail}", not lost)
+        self._report(work, f"{'will run again' if lost else 'failed'}: {detail}",
+                     logging.WARNING if lost else failure_level(self.worker, work))
         cause = c.DTSS_CAUSE_LOST if lost else c.DTSS_CAUSE_SIGNAL if status < 0 else c.DTSS_CAUSE_EXIT
         return Outcome(cause=cause, exit_code=(status or 1) if cause == c.DTSS_CAUSE_EXIT else 0,
                        signal=max(0, -status), detail=detail, trace=self.lines[-1] + "\n")

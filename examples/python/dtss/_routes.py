@@ -8,7 +8,6 @@ looks at the jobs that are ready, and adds the tags of those that it can run.
 """
 from __future__ import annotations
 
-import functools
 import inspect
 import shlex
 import threading
@@ -19,7 +18,8 @@ from . import _declared as c
 from . import _inputs, _options, _packed
 from ._attempt import log
 from ._escape import escaped
-from ._exceptions import Error, Refused
+from ._exceptions import Error
+from ._leftovers import LeftSchedules, StuckJobs
 from ._native import Hub
 from ._records import Work
 from ._slots import PREFERRED_MAX, Offer
@@ -35,7 +35,6 @@ UNFINISHED = READY | 1 << c.DTSS_TASK_DELAYED | 1 << c.DTSS_TASK_LEASED | 1 << c
 SLOW_S, FAST_S = 1.0, 0.1  # pauses between two pages of ready jobs
 PAUSE_FACTOR = 50  # A worker keeps the scheduler busy with these pages for at most 2% of the time.
 WARNINGS_MAX = 20
-SCHEDULES_CACHED = 10_000
 NO_TASK = "it has no task of that name"
 TIMEOUT_ADVICE = "use work(processes=N) or --processes N" if CAN_FORK else \
     "child processes need Linux, so for development, add ignore_timeouts=True to dtss.open() or Django's setting DTSS"
@@ -65,7 +64,7 @@ class Routes:
         self._cursor, self._lock = 0, threading.Lock()
         self._ready: Dict[str, None] = {}  # the tags found since the cursor was 0, oldest job first
         self._warned: Set[str] = set()
-        self._dynamic, self._reads_schedules = functools.lru_cache(SCHEDULES_CACHED)(self._read_dynamic), True
+        self._stuck, self._left = StuckJobs(hub), LeftSchedules(hub)
         self._modules = {name.rpartition(".")[0] for name in queue.tasks}
 
     def advertised(self, offer: Offer) -> List[str]:
@@ -107,9 +106,15 @@ class Routes:
             problem = self.problem(job)
             if problem is None:
                 self._ready[job.tag] = None
-            elif (problem != NO_TASK or self.is_renamed(job)) and set(job.tags) <= set(self.own):
-                self.warn(job, problem)  # Otherwise, other workers may have the task or the tags.
-            self.check_schedule(job)
+                self.check_schedule(job)
+                continue
+            # Otherwise, the job is for workers with other tasks or tags.
+            is_ours = (problem != NO_TASK or self.is_renamed(job)) and set(job.tags) <= set(self.own)
+            is_unreported = is_ours and (job.tag or job.name) not in self._warned
+            if (is_unreported or self._is_undeclared(job)) and self._stuck.has(job):
+                if is_ours:
+                    self.warn(job, problem)
+                self.check_schedule(job)
         self.add(self._ready)
         if self._cursor == 0 or len(self._ready) >= self.tags_max:
             self._cursor, self._ready = 0, {}
@@ -135,39 +140,26 @@ class Routes:
         schedule = self.queue._schedules.get(job.schedule)
         return schedule is not None and schedule.task.name != job.name
 
-    def _read_dynamic(self, schedule: str) -> Optional[bool]:
-        """Return None if the schedule is gone or cannot be read. A worker token cannot read any."""
-        try:
-            return self.hub.schedule_is_dynamic(schedule) if self._reads_schedules else None
-        except Refused as error:
-            self._reads_schedules = error.code != c.DTSS_E_DENIED
-            return None
-
-    def _is_left(self, job: Work) -> bool:
-        """A schedule that is gone needs no warning if its job can run. One that the token cannot read may be left."""
-        is_dynamic = self._dynamic(job.schedule)
-        if is_dynamic is None:
-            return job.name not in self.queue.tasks or not self._reads_schedules
-        return not is_dynamic
+    def _is_undeclared(self, job: Work) -> bool:
+        """Whether an unreported schedule that this code does not declare has submitted a job of one of its modules."""
+        if not (job.schedule and job.tag) or job.schedule in self.queue._schedules:
+            return False
+        return job.name.rpartition(".")[0] in self._modules and f"schedule {job.schedule}" not in self._warned
 
     def check_schedule(self, job: Work) -> None:
         """Report a schedule that an earlier version of the code has left behind. Other modules have other workers."""
-        mark = "schedule " + job.schedule
-        if not (job.schedule and job.tag) or job.schedule in self.queue._schedules or mark in self._warned:
+        if not self._is_undeclared(job) or len(self._warned) >= WARNINGS_MAX:
             return
-        if job.name.rpartition(".")[0] in self._modules and len(self._warned) < WARNINGS_MAX and self._is_left(job):
-            may_be_dynamic = not self._reads_schedules and job.name in self.queue.tasks
-            if may_be_dynamic:  # A task can have thousands of such schedules.
-                mark = "schedules of " + job.name
-            with self._lock:  # Another thread may have reported it while this one read the schedule.
-                if mark in self._warned:
-                    return
-                self._warned.add(mark)
-            log.warning("dtss: schedule %s submitted job %d, but this worker's code does not declare it; if it was "
-                        "renamed or removed, run `dtss schedule rm %s`%s%s", escaped(job.schedule), job.task,
-                        escaped(shlex.quote(job.schedule)),
-                        "" if job.name in self.queue.tasks else f" and `dtss cancel {job.task}`",
-                        "; ignore this if q.schedule() created it" if may_be_dynamic else "")
+        has_task = job.name in self.queue.tasks
+        if not self._left.has(job.schedule, default=not has_task):
+            return
+        with self._lock:  # Another thread may have reported it while this one read the schedule.
+            if not self._is_undeclared(job):
+                return
+            self._warned.add(f"schedule {job.schedule}")
+        log.warning("dtss: schedule %s submitted job %d, but this worker's code does not declare it; if it was "
+                    "renamed or removed, run `dtss schedule rm %s`%s", escaped(job.schedule), job.task,
+                    escaped(shlex.quote(job.schedule)), "" if has_task else f" and `dtss cancel {job.task}`")
 
     def warn(self, job: Work, problem: Optional[str]) -> None:
         if (job.tag or job.name) not in self._warned and len(self._warned) < WARNINGS_MAX:

@@ -65,6 +65,15 @@ def log_return(work: Work, outcome: Outcome, began: float) -> None:
         log.info("job %d (%s) succeeded in %.3f s", work.task, work.name, time.monotonic() - began)
 
 
+def describe_stop(worker: Worker, work: Work) -> Tuple[int, str]:
+    """Return the log level and the cause for an attempt that had to stop. A cancellation is deliberate."""
+    if worker.hub.timed_out(work):
+        return failure_level(worker, work), "timed out"
+    if worker.hub.is_cancelled(work):
+        return logging.INFO, "was cancelled"
+    return logging.WARNING, "lost its lease" if worker.hub.must_stop(work) else "was interrupted"
+
+
 class ThreadRunner:
     def __init__(self, worker: Worker) -> None:
         self.worker, self.blocked = worker, True
@@ -86,8 +95,8 @@ class ThreadRunner:
         outcome = attempt._run()
         timed_out = work.timeout_ms and self.worker.hub.timed_out(work)
         if timed_out or (outcome.cause == c.DTSS_CAUSE_CANCEL and not self.worker.recalling):
-            log.log(failure_level(self.worker, work) if timed_out else logging.WARNING, "dtss: job %d (%s) %s%s",
-                    work.task, work.name, "timed out" if timed_out else "was cancelled or lost its lease",
+            level, cause = describe_stop(self.worker, work)
+            log.log(level, "dtss: job %d (%s) %s%s", work.task, work.name, cause,
                     COROUTINE_ENDED if attempt._was_async else ", and has stopped")
         elif outcome.succeeded:
             log_return(work, outcome, began)

@@ -83,7 +83,7 @@ def test_apply_spares_a_marked_schedule_until_a_file_defines_it(place, server):
     assert apply("a.yaml") == {"a": None}
 
 
-def test_a_worker_token_cannot_see_the_mark_and_warns_once_for_a_task(server, caplog):
+def test_a_worker_token_cannot_see_the_mark_and_gives_no_advice(server, caplog):
     admin = server.call("/tokens", {"name": "admin", "role": "admin"})["token"]
     worker = server.call("/tokens", {"name": "app", "role": "worker"}, token=admin)["token"]
     calls = []
@@ -95,8 +95,7 @@ def test_a_worker_token_cannot_see_the_mark_and_warns_once_for_a_task(server, ca
     queues[1].work(until_idle=True)
     for q in queues:
         q.close()
-    assert calls == [1, 1] and caplog.text.count("does not declare") == 1
-    assert "ignore this if q.schedule() created it" in caplog.text
+    assert calls == [1, 1] and "does not declare" not in caplog.text
 
 
 @pytest.mark.parametrize("inline", [False, True])

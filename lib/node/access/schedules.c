@@ -6,6 +6,7 @@
 #include "codec/scope.h"
 #include "node/access/access.h"
 #include "node/access/capped.h"
+#include "node/access/declared.h"
 #include "node/ops/schedule/schedule_preview.h"
 #include "node/ops/schedule/schedule_rename.h"
 
@@ -361,6 +362,14 @@ void node_access_schedule(struct dtss_node *n, struct dtss_time now, struct node
 
 	if (theirs == NULL || size_import(&request, sizeof request, theirs) != 0) {
 		node_answer_invalid(n, r, "schedule", "a request that this library version supports");
+		return;
+	}
+	one = node_access_find_declared(n, r, &request);
+	if (one != NULL) { /* There is nothing to change, so the request only reads. */
+		request.what = DTSS_SCHEDULE_GET;
+		request.name = one->plan.def.name;
+		request.schedule = NULL;
+		node_schedule_request(n, now, r, &request);
 		return;
 	}
 	if (schedules_check_role(n, r, request.what))

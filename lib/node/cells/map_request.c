@@ -282,6 +282,12 @@ static void map_list(struct dtss_node *n, struct dtss_time now, struct node_requ
 		cell_fan_out(n, now, r, &n->cells->members, &status, CELL_ASK_SYSTEM, list_done);
 }
 
+/* A worker's token lists the queues whose jobs it runs. In a transaction, those jobs may submit to any queue. */
+static int map_shows_queue(const struct dtss_principal *p, const char *queue)
+{
+	return p == NULL || p->role == DTSS_ROLE_WORKER || dtss_principal_may_queue(p, DTSS_RIGHT_READ, queue);
+}
+
 /* A client asks this inside its transaction, so no other cell is involved. Without a map, every queue is in this cell. */
 static void map_list_queue(struct dtss_node *n, struct node_request *r, const char *queue)
 {
@@ -295,7 +301,7 @@ static void map_list_queue(struct dtss_node *n, struct node_request *r, const ch
 		const struct dtss_cell_queue *list[1];
 	} *s = keep_take(&r->keep, sizeof *s);
 
-	if (r->principal != NULL && !dtss_principal_may_queue(r->principal, DTSS_RIGHT_READ, queue)) {
+	if (!map_shows_queue(r->principal, queue)) {
 		(void)node_deny_unlisted(n, r, r->principal, "queue", ACCESS_QUEUES, queue, 0);
 		return;
 	}

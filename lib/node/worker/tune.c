@@ -122,6 +122,13 @@ int dtss_private_must_stop(const struct dtss_node *n, uint64_t fence)
 	return taken == NULL || taken->stop != NODE_STOP_NONE;
 }
 
+int dtss_private_is_cancelled(const struct dtss_node *n, uint64_t fence)
+{
+	const struct node_taken *taken = node_taken_find(n, fence);
+
+	return taken != NULL && taken->cancelled;
+}
+
 int dtss_private_timed_out(const struct dtss_node *n, uint64_t fence)
 {
 	const struct node_taken *taken = node_taken_find(n, fence);

@@ -54,6 +54,8 @@ DTSS_API void dtss_private_withdraw(struct dtss_node *n, uint64_t token);
 DTSS_API uint64_t dtss_private_grace_ms(const struct dtss_node *n);
 /* Returns 1 if the attempt has to stop. Unlike dtss_node_stopping(), this does not count as telling its handler. */
 DTSS_API int dtss_private_must_stop(const struct dtss_node *n, uint64_t fence);
+/* Returns 1 if the scheduler has cancelled the attempt's task. */
+DTSS_API int dtss_private_is_cancelled(const struct dtss_node *n, uint64_t fence);
 /* Returns 1 if the attempt has to stop because its task has timed out. */
 DTSS_API int dtss_private_timed_out(const struct dtss_node *n, uint64_t fence);
 /* Returns 1 if another call of dtss_node_end() for the attempt would only return DTSS_E_AGAIN. It is much cheaper than that call. */

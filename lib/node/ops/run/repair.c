@@ -54,7 +54,7 @@ static int repair_refuse_index(struct dtss_node *n, struct node_request *r)
 	if (!OP_RETRY(r).lacks_array || OP_RETRY(r).cause == NODE_RETRY_SKIPPED)
 		return 0;
 	node_answer_error(n, r, DTSS_E_STATE, "state",
-			  "in its run any more, because its array was replaced or removed; use dtss rerun");
+			  "a task of its run; its array was replaced or removed, so use dtss rerun");
 	return 1;
 }
 

@@ -204,7 +204,7 @@ static const struct access_case {
 	{ "POST", V2 "/queues/{name}/set", V2 "/queues/$Q/set", "{\"max_waiting\":1000}", MANAGERS },
 	{ "POST", V2 "/queues/{name}/pause", V2 "/queues/$Q-unused/pause", "", MANAGERS },
 	{ "POST", V2 "/queues/{name}/resume", V2 "/queues/$Q-unused/resume", "", MANAGERS },
-	{ "GET", V2 "/queues/{name}/cells", V2 "/queues/$Q/cells", NULL, "YY YY YD YD YD DD" },
+	{ "GET", V2 "/queues/{name}/cells", V2 "/queues/$Q/cells", NULL, "YY YY YD YD YD YY" },
 	{ "GET", V2 "/cells", NULL, NULL, MANAGERS },
 	/* These three are rejected, because there is no other cell. */
 	{ "POST", V2 "/queues/{name}/cells", V2 "/queues/$Q/cells", "{\"cells\":[0]}", "CC CC DD DD DD DD" },
