@@ -2308,9 +2308,10 @@ inline void core::finish(attempt *a)
 	(void)dtss_private_work_done(node_, a->fence_, 0);
 	give_up_at_ = clock::now() + stop_wait_;
 	a->append_until_ns_ = dtss_now().mono_ns + UINT64_C(1000000) * DTSS_OUTAGE_MS_MAX;
-	a->interrupted_ = a->interrupted_ && stopped_ && a->exit_code_ != 0; /* A handler that succeeds has finished. */
+	a->interrupted_ = a->interrupted_ &&
+			  stopped_; /* Even without a failure, the handler may have returned early. */
 	a->stalled_ = a->stalled_ && dtss_private_timed_out(node_, a->fence_) != 0;
-	if (!a->has_result_ || a->exit_code_ != 0 || a->declined_ || a->stalled_)
+	if (!a->has_result_ || a->exit_code_ != 0 || a->declined_ || a->stalled_ || a->interrupted_)
 		a->conclude(node_, DTSS_CAUSE_EXIT);
 	if (!store_end(a))
 		ends_.push_back(a);

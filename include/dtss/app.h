@@ -211,7 +211,7 @@ struct dtss_app_event {
 enum dtss_job_stop {
 	DTSS_JOB_CANCELLED = 1, /* The job was cancelled, or the attempt has lost its lease. */
 	DTSS_JOB_TIMED_OUT = 2, /* The attempt has exceeded timeout_ms. */
-	DTSS_JOB_CLOSING = 3    /* The app is closing. If the handler returns 1, the job goes back to the queue. */
+	DTSS_JOB_CLOSING = 3    /* The app is closing. Whatever the handler returns, the job runs again. */
 };
 
 #ifdef __cplusplus
@@ -390,7 +390,7 @@ DTSS_API const char *dtss_job_scheduled(const struct dtss_job *job);
 /* Returns the app that runs the job. */
 DTSS_API struct dtss_app *dtss_job_app(const struct dtss_job *job);
 
-/* Returns 0, or an enum dtss_job_stop if the handler should stop. A handler that stops early must return nonzero. */
+/* Returns 0, or an enum dtss_job_stop if the handler should stop. A handler that has seen that cannot succeed. */
 DTSS_API int dtss_job_stopping(struct dtss_job *job);
 
 /* Sets the result, of at most 2 MiB. It is stored if the attempt succeeds. An invalid result fails the job. */

@@ -130,6 +130,7 @@ struct dtss_app {
 	int users;              /* threads that are in a function of the app */
 	int has_closer;
 	atomic_int closing; /* 1: no further job starts */
+	uint64_t stop_ns;   /* While it is closing: from then on, dtss_job_stopping() tells the handlers. */
 	int closed;         /* 1: every call fails */
 	struct app_handler *handlers;
 	struct app_schedule *schedules; /* see schedule_names.h */

@@ -104,6 +104,16 @@ struct dtss_app *dtss_job_app(const struct dtss_job *job)
 	return job != NULL ? job->app : NULL;
 }
 
+static int job_stop_is_due(struct dtss_app *app)
+{
+	uint64_t stop_ns;
+
+	pthread_mutex_lock(&app->lock);
+	stop_ns = app->stop_ns;
+	pthread_mutex_unlock(&app->lock);
+	return dtss_now().mono_ns >= stop_ns;
+}
+
 int dtss_job_stopping(struct dtss_job *job)
 {
 	int rc = app_job_check(job);
@@ -113,7 +123,7 @@ int dtss_job_stopping(struct dtss_job *job)
 	rc = hub_stopping(job->app->hub, job->work->fence);
 	if (rc != 0)
 		return rc == 2 ? DTSS_JOB_TIMED_OUT : DTSS_JOB_CANCELLED;
-	if (!job->app->closing)
+	if (!job->app->closing || !job_stop_is_due(job->app))
 		return 0;
 	job->interrupted = 1;
 	return DTSS_JOB_CLOSING;

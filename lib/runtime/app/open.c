@@ -10,7 +10,10 @@
 
 /* The life of an app. */
 
-#define APP_FLUSH_MS 5000 /* Closing waits at least this long for the last outcomes to be stored. */
+#define APP_STOP_PARTS 4            /* Handlers are told to stop in the last of these parts of the grace period, ... */
+#define APP_STOP_MS_MAX 5000        /* ... but at most so long before its end. */
+#define APP_STOP_UNLIMITED_MS 10000 /* Without a limit, they are told after this time: some return only then. */
+#define APP_FLUSH_MS 5000           /* Closing waits at least this long for the last outcomes to be stored. */
 #define APP_LOST "; such an attempt can count as lost, and at lost_max its job is quarantined until you retry it"
 #define APP_STACK_MIN 131072
 #define APP_STACK_MAX 1073741824
@@ -211,9 +214,23 @@ int dtss_app_open(struct dtss_app **ret_app, const char *location, const struct 
 
 /* ---- closing ---- */
 
+/* A handler that has seen the stop must run again, so it first gets most of the grace period to finish. */
+static uint64_t app_stop_ns(uint64_t deadline_ns)
+{
+	int grace_ms;
+
+	if (deadline_ns == DTSS_NEVER)
+		return app_deadline_ns(APP_STOP_UNLIMITED_MS);
+	grace_ms = app_remaining_ms(deadline_ns);
+	if (grace_ms / APP_STOP_PARTS > APP_STOP_MS_MAX)
+		return app_deadline_ns(grace_ms - APP_STOP_MS_MAX);
+	return app_deadline_ns(grace_ms - grace_ms / APP_STOP_PARTS);
+}
+
 /* Returns 0 once every worker thread has exited. */
 static int app_stop_workers(struct dtss_app *app, uint64_t deadline_ns)
 {
+	const uint64_t stop_ns = app_stop_ns(deadline_ns);
 	int live;
 
 	pthread_mutex_lock(&app->lock);
@@ -222,6 +239,8 @@ static int app_stop_workers(struct dtss_app *app, uint64_t deadline_ns)
 		return app_fail(DTSS_E_STATE, "another thread is closing the app");
 	}
 	app->has_closer = 1;
+	if (!app->closing || stop_ns < app->stop_ns)
+		app->stop_ns = stop_ns;
 	app->closing = 1;
 	app_waiters_wake(app);
 	pthread_cond_broadcast(&app->changed);

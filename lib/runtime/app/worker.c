@@ -182,7 +182,8 @@ static void app_report(struct dtss_job *job, struct dtss_attempt_facts facts)
 	const size_t message_len = strlen(job->message);
 	const size_t len = message_len > DTSS_DETAIL_LEN_MAX ? message_len :
 							       0; /* A cut message is also stored whole. */
-	const int is_plain_success = facts.cause == DTSS_CAUSE_EXIT && facts.exit_code == 0 && !facts.has_stalled;
+	const int is_plain_success = facts.cause == DTSS_CAUSE_EXIT && facts.exit_code == 0 && !facts.has_stalled &&
+				     !facts.is_interrupted;
 	const int has_succeeded = is_plain_success || hub_classify(hub, work->fence, &facts, &outcome) == 1;
 
 	for (;;) {
@@ -220,7 +221,7 @@ static void app_wait_for_room(struct dtss_job *job)
 	job->delay_ms = step * step * WORKER_RETRY_MS;
 }
 
-/* Returns the facts about a handler that has returned this status. One that succeeds has finished, even if the app is closing. */
+/* Returns the facts about a handler that has returned this status. One that has seen the stop may have returned early. */
 static struct dtss_attempt_facts app_facts(const struct dtss_job *job, int status)
 {
 	const int has_failed = status != 0 || job->failed;
@@ -234,7 +235,7 @@ static struct dtss_attempt_facts app_facts(const struct dtss_job *job, int statu
 					    .control = job->control,
 					    .outage = job->saw_outage ? DTSS_CIRCUMSTANCE_TRANSIENT : 0,
 					    .has_stalled = has_stalled != 0,
-					    .is_interrupted = has_failed && job->interrupted };
+					    .is_interrupted = job->interrupted != 0 };
 }
 
 static void app_call_handler(struct dtss_job *job, const struct app_handler *handler)

@@ -91,5 +91,5 @@ int main(int argc, char **argv)
 	}
 	while (getchar() != EOF)
 		;
-	return dtss_app_close(app, stop_ms != NULL ? (int)strtol(stop_ms, NULL, 10) : 30000) < 0;
+	return dtss_app_close(app, stop_ms != NULL ? (int)strtol(stop_ms, NULL, 10) : 8000) < 0;
 }

@@ -28,6 +28,7 @@ EXPECTED = {
     "timeout-fatal": ("timeout", None, 0, 1),
     "timeout-snooze": ("timeout", None, 0, 1),
     "cancel-fail": ("cancel", None, 0, 0),
+    "shutdown-succeed": ("released", "snooze", 0, 0),
     "shutdown-fail": ("released", "snooze", 0, 0),
     "shutdown-fatal": ("exit", "fatal", 0, 1),
     "shutdown-retry": ("exit", "retry", HOUR, 1),
@@ -40,7 +41,7 @@ scheduler = Scheduler("memory", "heartbeat_ms = 100\n", "--open-loopback")
 same(scheduler.submit(tags=["nobody"]), 1)  # A C++ handler notices a shutdown only while it waits for a task.
 if kind == "agent":  # A command has no retry control, and cannot snooze.
     cases = {case: ends for case, ends in EXPECTED.items() if case.endswith(("succeed", "fail"))}
-    cases["shutdown-fail"] = ("released", None, 0, 0)
+    cases["shutdown-fail"] = cases["shutdown-succeed"] = ("released", None, 0, 0)
     worker = scheduler.agent("w", "--slots", 16, "--grace", 1)
 else:
     cases = dict(EXPECTED)

@@ -3,6 +3,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 #include "support/app/app_kit.h"
+#include "support/app/closing.h"
 
 Suite *suite_unit_app_close(void);
 
@@ -13,6 +14,28 @@ static void start(const char *name, int (*handler)(struct dtss_job *, void *), v
 {
 	SUCCEEDS(dtss_app_handle(app, name, handler, ctx));
 	SUCCEEDS(dtss_app_start(app, 1));
+}
+
+/* The handlers see the stop late in grace_ms, and may then take as long as they need. */
+static void interrupt_and_reopen(int grace_ms)
+{
+	const int rc = dtss_app_close(app, grace_ms);
+
+	if (rc != DTSS_E_BUSY) {
+		SUCCEEDS(rc);
+		app = NULL;
+	}
+	app_reopen("jobs.db", NULL);
+}
+
+static int finish_while_closing(struct dtss_job *job, void *ctx)
+{
+	app_increment(ctx);
+	EVENTUALLY(app_job_is_closing(job));
+	ck_assert_int_eq(dtss_job_stopping(job), 0);
+	SUCCEEDS(dtss_job_record(job, "cleanup", NULL, 0));
+	SUCCEEDS(dtss_app_submit(dtss_job_app(job), "follow-up", NULL, 0, NULL, NULL));
+	return app_echo(job, NULL);
 }
 
 /* The payload is the return value. */
@@ -35,7 +58,7 @@ START_TEST(a_running_handler_finishes_and_unstarted_jobs_stay)
 	running = app_add("job", "0", NULL);
 	for (int i = 0; i < 20; i++)
 		app_add("job", "0", NULL);
-	start("job", work_until_closing, &runs);
+	start("job", finish_while_closing, &runs);
 	app_await(&runs, 1);
 	SUCCEEDS(dtss_app_close(app, _i == 0 ? APP_WAIT_MS : -1));
 	app = NULL;
@@ -52,16 +75,18 @@ END_TEST
 
 START_TEST(an_attempt_that_stops_for_the_close_does_not_count)
 {
+	const char *status = _i == 0 ? "0" : "1";
 	dtss_task_id id;
 
 	app_reopen("jobs.db", NULL);
-	id = app_add("job", "1", JOB_OPTIONS(.spec = JOB_SPEC(.retry.lost_max = 1)));
+	id = app_add("job", status, JOB_OPTIONS(.spec = JOB_SPEC(.retry.lost_max = 1)));
 	start("job", work_until_closing, &runs);
 	app_await(&runs, 1);
-	app_reopen("jobs.db", NULL);
+	interrupt_and_reopen(100);
+	ck_assert(!dtss_task_state_terminal(app_info(id)->state));
 	CONTAINS(app_info(id)->error, "interrupted by a shutdown");
 	start("job", app_echo, NULL);
-	app_result_is(id, "1");
+	app_result_is(id, status);
 }
 END_TEST
 
@@ -90,7 +115,7 @@ START_TEST(clean_stops_add_no_delay_and_keep_the_steps)
 	for (int stops = 1; stops <= 5; stops++) {
 		start("job", begin_and_stop, &runs);
 		app_await(&runs, stops);
-		app_reopen("jobs.db", NULL);
+		interrupt_and_reopen(0);
 		clock = app_add("clock", "", JOB_OPTIONS(.delay_ms = 5));
 		EVENTUALLY(app_info(clock)->state == DTSS_TASK_READY);
 		ck_assert_uint_eq(app_info(id)->state, DTSS_TASK_READY);
@@ -152,7 +177,7 @@ START_TEST(a_fatal_failure_counts_during_the_close)
 	id = app_add("job", "", NULL);
 	start("job", fail_fatally_when_closing, &runs);
 	app_await(&runs, 1);
-	app_reopen("jobs.db", NULL);
+	interrupt_and_reopen(0);
 	RETURNS(dtss_app_wait(app, id, 0), DTSS_E_FAILED, "no such account");
 }
 END_TEST
@@ -233,7 +258,7 @@ static int wait_for_delayed_child(struct dtss_job *job, void *ctx)
 
 	app_increment(ctx);
 	RETURNS(dtss_app_wait(dtss_job_app(job), child, -1), DTSS_E_CLOSED, "clos");
-	return 1;
+	return 0;
 }
 
 START_TEST(a_handler_that_waits_does_not_block_the_close)
@@ -309,7 +334,7 @@ END_TEST
 static void add_tests(TCase *tcase)
 {
 	tcase_add_loop_test(tcase, a_running_handler_finishes_and_unstarted_jobs_stay, 0, 2);
-	tcase_add_test(tcase, an_attempt_that_stops_for_the_close_does_not_count);
+	tcase_add_loop_test(tcase, an_attempt_that_stops_for_the_close_does_not_count, 0, 2);
 	tcase_add_test(tcase, clean_stops_add_no_delay_and_keep_the_steps);
 	tcase_add_loop_test(tcase, an_exit_is_a_crash_unless_the_app_was_closing, 0, 2);
 	tcase_add_test(tcase, a_fatal_failure_counts_during_the_close);

@@ -2,6 +2,7 @@
 /* Removing jobs, queues, the list of schedules, and the results of dependencies. */
 #include <stdio.h>
 #include "support/app/app_kit.h"
+#include "support/app/closing.h"
 
 Suite *suite_unit_app_manage(void);
 
@@ -18,7 +19,7 @@ static int join(struct dtss_job *job, void *ctx)
 	(void)ctx;
 	app_increment(&entered);
 	if (*(const char *)dtss_job_payload(job, NULL) != '\0')
-		EVENTUALLY(dtss_job_stopping(job) == DTSS_JOB_CLOSING);
+		EVENTUALLY(app_job_is_closing(job));
 	INVALID(dtss_job_input(job, 0, NULL, NULL), "ret_result");
 	for (size_t i = 0; (rc = dtss_job_input(job, i, &result, &len)) == 1; i++) {
 		used += (size_t)snprintf(text + used, sizeof text - used, "%s:%zu,", (char *)result, len);
