@@ -3,8 +3,10 @@
 import { inspect } from "node:util";
 import type { Hooks, JobStart } from "./hooks.js";
 import { Fatal, type Job, type Progress, RetryAfter, Snooze, Stopped } from "./job.js";
+import { type Dependency, decodeDependency, encodeResult, messageOf } from "./results.js";
+import { currentLease, leaseOfJob } from "./submitter.js";
 import { type Call, DtssError, detailsOf } from "./transport.js";
-import { decode, encode } from "./values.js";
+import { decode } from "./values.js";
 
 /** A cancellation arrives with an extension, so this bounds its delay. */
 const EXTEND_MS_MAX = 5_000;
@@ -29,7 +31,7 @@ export interface Lease extends Pick<Job, "id" | "attempt" | "fence" | "token" | 
   expires_in_ms: number;
   timeout_ms?: number;
   prefetched?: boolean;
-  dependencies: { id: number; result?: unknown; result_base64?: string }[];
+  dependencies: Dependency[];
 }
 
 /** The request that ends a lease. */
@@ -60,10 +62,6 @@ interface Extension {
 export const isStop = (reason?: string): reason is "cancel" | "timeout" => reason === "cancel" || reason === "timeout";
 
 const wholeMs = (ms: number) => Math.max(0, Math.ceil(ms));
-
-/** A handler that ends with Promise.all over calls without a result returns such an array, which has no data to lose. */
-const isListOfNothing = (result: unknown): result is undefined[] =>
-  Array.isArray(result) && result.every((item) => item === undefined);
 
 function failure(error: unknown): Outcome {
   const text = Buffer.from(inspect(error).replaceAll("\0", "\\0")).toString("utf8", 0, ERROR_BYTES_MAX);
@@ -109,7 +107,7 @@ export class Attempt {
 
   constructor(private readonly lease: Lease, private readonly host: Host) {
     const { id, attempt, fence, token, queue, traceparent } = lease;
-    const dependencies = lease.dependencies.map((each) => ({ id: each.id, result: decode(each.result, each.result_base64) }));
+    const dependencies = lease.dependencies.map(decodeDependency);
     this.args = decode(lease.args, lease.args_base64);
     // Node.js creates a signal at its first use, which costs more than the rest of a short job.
     const readSignal = () => {
@@ -117,6 +115,7 @@ export class Attempt {
       return this.controller.signal;
     };
     this.job = { id, attempt, fence, queue, traceparent, dependencies, get signal() { return readSignal(); } };
+    Object.defineProperty(this.job, leaseOfJob, { value: lease.lease });
     if (token) Object.defineProperty(this.job, "token", { value: token }); // Logging a job must not reveal its token.
     this.expiresInMs = lease.expires_in_ms;
     this.timeoutAt = this.extendedAt + (lease.timeout_ms || Infinity);
@@ -138,7 +137,7 @@ export class Attempt {
   private async call(handler: AnyHandler): Promise<Outcome> {
     try {
       if (this.stopReason) throw new Stopped(this.stopReason); // It was stopped while it waited for its turn.
-      this.result = await handler(this.args, this.job);
+      this.result = await currentLease.run(this.lease.lease, handler, this.args, this.job);
       return this.stopReason && this.hasReadSignal ? this.interruption() : this.completion();
     } catch (error) {
       this.noteFailure(error);
@@ -154,15 +153,13 @@ export class Attempt {
     return isStop(this.stopReason) ? failure(stopped) : { verb: "release", body: {} };
   }
 
-  /** A result that would arrive changed fails the job at once, because a retry would repeat the work and return it again. */
+  /** A handler that returns unfinished work fails its job at once, because a retry would do the same. */
   private completion(): Outcome {
-    const result = isListOfNothing(this.result) ? Array.from(this.result, () => null) : this.result;
     try {
-      return { verb: "complete", body: encode("result", result) };
+      return { verb: "complete", body: encodeResult(this.result) };
     } catch (error) {
       this.noteFailure(error);
-      const text = `the handler has returned a value that cannot be stored: ${error instanceof Error ? error.message : error}`;
-      return { verb: "fail", body: { error: text, retry: false } };
+      return { verb: "fail", body: { error: `the handler has returned unfinished work: ${messageOf(error)}`, retry: false } };
     }
   }
 
@@ -203,7 +200,7 @@ export class Attempt {
     this.stopReason = reason;
     const ignoresTimeout = reason === "timeout" && !this.hasReadSignal;
     if (isStop(reason)) this.warnAt = performance.now() + (ignoresTimeout ? STOP_MS : SLOW_STOP_MS);
-    this.controller.abort(new Stopped(reason));
+    currentLease.run(this.lease.lease, () => this.controller.abort(new Stopped(reason))); // The listeners belong to the handler.
   }
 
   /** Do what is due. The worker calls this regularly until it has reported the outcome. */

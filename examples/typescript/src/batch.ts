@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Submissions of the same tick share one request, which costs little more than a request for one job.
 import { randomUUID } from "node:crypto";
+import { type Submitter, isSameSubmitter, withFix } from "./submitter.js";
 import { DtssError, OUTAGE_MS, type Transport } from "./transport.js";
 import { parse, stringify } from "./values.js";
 
@@ -24,6 +25,7 @@ interface Submission {
 interface Batch {
   queue?: string;
   token?: string;
+  submitter: Submitter;
   deadline: number;
   length: number;
   jobs: Submission[];
@@ -35,12 +37,12 @@ export class Batcher {
   constructor(private readonly transport: Transport) {}
 
   /** Store a task whose options satisfy mayShare, and return its ID. `token` replaces the connection's token. */
-  submit(task: { queue?: string; handler: string }, token?: string): Promise<number> {
+  submit(task: { queue?: string; handler: string }, submitter: Submitter, token?: string): Promise<number> {
     const { queue } = task, json = stringify(task), { open } = this;
     const hasRoom = open && open.jobs.length < JOBS_MAX && open.length + json.length <= LENGTH_MAX;
-    if (!hasRoom || open.queue !== queue || open.token !== token) this.flush();
+    if (!hasRoom || open.queue !== queue || open.token !== token || !isSameSubmitter(open.submitter, submitter)) this.flush();
     if (!this.open) process.nextTick(() => this.flush());
-    const batch = (this.open ??= { queue, token, deadline: performance.now() + OUTAGE_MS, length: 0, jobs: [] });
+    const batch = (this.open ??= { queue, token, submitter, deadline: performance.now() + OUTAGE_MS, length: 0, jobs: [] });
     batch.length += json.length + 1;
     return new Promise((resolve, reject) => batch.jobs.push({ json, resolve, reject }));
   }
@@ -52,7 +54,8 @@ export class Batcher {
   }
 
   private async send(batch: Batch, jobs: Submission[]): Promise<void> {
-    const { token, deadline } = batch, isDivisible = jobs.length > 1, headers = { "idempotency-key": randomUUID() };
+    const { token, deadline } = batch, isDivisible = jobs.length > 1;
+    const headers = { ...batch.submitter, "idempotency-key": randomUUID() };
     const body = isDivisible ? `[${jobs.map(({ json }) => json).join(",")}]` : jobs[0].json;
     try {
       const data = await this.transport.call("/tasks", { body, headers, token, deadline, isDivisible });
@@ -63,7 +66,7 @@ export class Batcher {
       const isRejected = error instanceof DtssError && DIVIDING_STATUSES.includes(error.status) && performance.now() < deadline;
       for (const job of jobs) {
         if (isDivisible && isRejected) void this.send(batch, [job]);
-        else job.reject(error);
+        else job.reject(withFix(error));
       }
     }
   }

@@ -5,6 +5,8 @@ import type { AnyHandler } from "./attempt.js";
 import { Batcher, mayShare } from "./batch.js";
 import type { Job, Progress } from "./job.js";
 import { checkLossless } from "./lossless.js";
+import { restored } from "./results.js";
+import { type LeasedJob, type Submitter, leaseOfJob, submitterOf, withFix } from "./submitter.js";
 import { type Call, type Connection, DtssError, OUTAGE_MS, Transport, WAIT_MS } from "./transport.js";
 import { type Received, encode, parse, valueOf } from "./values.js";
 import { type WorkOptions, Worker } from "./worker.js";
@@ -22,7 +24,7 @@ export type { Received } from "./values.js";
 export type { WorkOptions } from "./worker.js";
 
 /** The private members of Client have symbols as keys, because a subclass may use any name for its own members. */
-const batcher = Symbol("batcher"), jobToken = Symbol("jobToken"), readInfo = Symbol("readInfo");
+const batcher = Symbol("batcher"), jobToken = Symbol("jobToken"), jobLease = Symbol("jobLease"), readInfo = Symbol("readInfo");
 
 /** The ID of a job whose result has this type. */
 export type JobId<Result = unknown> = number & { readonly resultType?: Result };
@@ -48,7 +50,12 @@ export interface TaskOptions {
   [field: string]: unknown;
 }
 
-export interface BatchOptions extends TaskOptions {
+export interface SubmitOptions extends TaskOptions {
+  /** Let a handler submit although its job was cancelled or its attempt has timed out, as for a cleanup. */
+  detach?: boolean;
+}
+
+export interface BatchOptions extends SubmitOptions {
   /** The options of each job, in the order of the list. A field replaces the shared one, unless it is undefined. */
   perJob?: readonly (TaskOptions | undefined)[];
 }
@@ -84,8 +91,9 @@ export class JobFailed extends Error {
 export class Client<Jobs = Record<string, (args: unknown) => unknown>> {
   private readonly transport: Transport;
   private readonly [batcher]: Batcher;
-  /** The token of a job, in a client that forJob has returned. */
+  /** The token and the lease of a job, in a client that forJob has returned. */
   private [jobToken]?: string;
+  private [jobLease]?: string;
 
   constructor(connection: Connection = {}) {
     this.transport = new Transport(connection);
@@ -95,10 +103,12 @@ export class Client<Jobs = Record<string, (args: unknown) => unknown>> {
   /**
    * Return a client that acts for the job's owner until the attempt ends, so that a handler can submit jobs although its
    * worker's token cannot. It shares this client's connections, and uses this client's token if the job has no owner.
+   * Its submissions belong to this job, even in a callback that runs in the asynchronous context of another.
    */
   forJob(job: Job): Client<Jobs> {
     const client = Object.create(this) as Client<Jobs>;
     client[jobToken] = job.token;
+    client[jobLease] = (job as LeasedJob)[leaseOfJob];
     return client;
   }
 
@@ -107,19 +117,20 @@ export class Client<Jobs = Record<string, (args: unknown) => unknown>> {
    * (default: 60,000); it takes effect only once.
    */
   async submit<Name extends keyof Jobs & string>(
-    handler: Name, args: ArgsOf<Jobs[Name]>, options?: TaskOptions, wait?: Wait,
+    handler: Name, args: ArgsOf<Jobs[Name]>, options?: SubmitOptions, wait?: Wait,
   ): Promise<JobId<Received<ResultOf<Jobs[Name]>>>> {
     checkLossless("options", options);
-    const task = { ...options, handler, ...encode("args", args) };
-    if (!wait && mayShare(options)) return this[batcher].submit(task, this[jobToken]);
-    return (await this.store<{ id: number }>("/tasks", task, wait)).id;
+    const { detach, ...fields } = options ?? {}, submitter = submitterOf(detach, this[jobLease]);
+    const task = { ...fields, handler, ...encode("args", args) };
+    if (!wait && mayShare(fields)) return this[batcher].submit(task, submitter, this[jobToken]);
+    return (await this.store<{ id: number }>("/tasks", task, wait, submitter)).id;
   }
 
   /** Like submit, but store up to 10,000 jobs atomically. */
   async submitMany<Name extends keyof Jobs & string>(
     handler: Name, list: ArgsOf<Jobs[Name]>[], options?: BatchOptions, wait?: Wait,
   ): Promise<JobId<Received<ResultOf<Jobs[Name]>>>[]> {
-    const { perJob, ...shared } = options ?? {};
+    const { perJob, detach, ...shared } = options ?? {}, submitter = submitterOf(detach, this[jobLease]);
     if (perJob !== undefined && !(Array.isArray(perJob) && perJob.length === list.length))
       throw new TypeError(`perJob: expected an array with one entry for each of the ${list.length} jobs`);
     checkLossless("options", shared);
@@ -128,7 +139,7 @@ export class Client<Jobs = Record<string, (args: unknown) => unknown>> {
       return { ...shared, ...defined(perJob?.[i]), handler, ...encode("args", args, `list[${i}]`) };
     });
     if (!tasks.length) return [];
-    return (await this.store<{ tasks: { id: number }[] }>("/tasks", tasks, wait)).tasks.map((task) => task.id);
+    return (await this.store<{ tasks: { id: number }[] }>("/tasks", tasks, wait, submitter)).tasks.map((task) => task.id);
   }
 
   /** Return a job's state, progress and attempts. During an outage, repeat the request like submit. */
@@ -162,9 +173,13 @@ export class Client<Jobs = Record<string, (args: unknown) => unknown>> {
     }
   }
 
-  private async store<T>(path: string, body: object, { timeoutMs = OUTAGE_MS, signal }: Wait = {}): Promise<T> {
-    const headers = { "idempotency-key": randomUUID() };
-    return parse<T>(await this[send](path, { body, headers, signal, deadline: performance.now() + timeoutMs }));
+  private async store<T>(path: string, body: object, wait: Wait = {}, submitter?: Submitter): Promise<T> {
+    const { timeoutMs = OUTAGE_MS, signal } = wait, headers = { ...submitter, "idempotency-key": randomUUID() };
+    try {
+      return parse<T>(await this[send](path, { body, headers, signal, deadline: performance.now() + timeoutMs }));
+    } catch (error) {
+      throw withFix(error);
+    }
   }
 
   private [send](path: string, call: Call): Promise<Buffer> {
@@ -172,13 +187,17 @@ export class Client<Jobs = Record<string, (args: unknown) => unknown>> {
     return this.transport.call(path, { ...call, token: this[jobToken] });
   }
 
-  /** Wait for a job. Throws JobFailed, or after `timeoutMs` (default: 600,000) a DtssError with the code AGAIN. */
+  /**
+   * Wait for a job. Throws JobFailed, a TypeError if JSON would have changed the result, or after `timeoutMs` (default: 600,000)
+   * a DtssError with the code AGAIN.
+   */
   async result<Result>(id: JobId<Result>, { timeoutMs = 600_000, signal }: Wait = {}): Promise<Result> {
     const deadline = performance.now() + timeoutMs;
     for (;;) {
       const waitMs = Math.ceil(Math.max(0, Math.min(WAIT_MS, deadline - performance.now())));
       try {
-        return valueOf(await this[send](`${jobPath(id)}/result?wait_ms=${waitMs}`, { waitMs, signal, deadline })) as Result;
+        const data = await this[send](`${jobPath(id)}/result?wait_ms=${waitMs}`, { waitMs, signal, deadline });
+        return restored(id, valueOf(data)) as Result;
       } catch (error) {
         const code = error instanceof DtssError && error.code;
         if (code === "AGAIN" && performance.now() < deadline) continue;

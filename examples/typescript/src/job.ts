@@ -47,7 +47,7 @@ export interface Job {
   readonly token?: string;
   readonly queue: string;
   readonly traceparent?: string;
-  /** The results of the jobs in `after`, in that order. */
+  /** The results of the jobs in `after`, in that order. Reading a result that JSON has changed throws a Fatal. */
   readonly dependencies: { id: number; result: unknown }[];
   /**
    * Aborted, with a Stopped as its reason, when the handler should stop. A handler that has read this property and returns

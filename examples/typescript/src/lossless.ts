@@ -38,6 +38,7 @@ interface Hidden {
 }
 
 const hiddenByPrototype = new WeakMap<object, Hidden>();
+const unfinishedWork = new WeakSet<Error>();
 
 /**
  * Throw a TypeError that has the path and the fix if JSON would lose data of this value. `name` starts the path.
@@ -47,8 +48,14 @@ const hiddenByPrototype = new WeakMap<object, Hidden>();
  */
 export function checkLossless(name: string, value: unknown): void {
   const loss = findLoss(value, "", []);
-  if (loss) throw new TypeError(`${name}${loss.path}: ${loss.problem}`);
+  if (!loss) return;
+  const error = new TypeError(`${name}${loss.path}: ${loss.problem}`);
+  if (loss.problem === PROMISE || loss.problem === GENERATOR) unfinishedWork.add(error);
+  throw error;
 }
+
+/** Return true if checkLossless has thrown this error for a promise or a generator. */
+export const isUnfinishedWork = (error: unknown) => unfinishedWork.has(error as Error);
 
 const here = (problem: string): Loss => ({ path: "", problem });
 

@@ -89,10 +89,10 @@ scenario("a handler controls its retries", async (t) => {
 
 scenario("a result that cannot be stored fails only its own job", async (t) => {
   const { client } = await setUp(t);
-  const results = [new Set(), "x".repeat(3 << 20), "x".repeat(20 << 20), "fine"];
+  const results = [() => 1, "x".repeat(3 << 20), "x".repeat(20 << 20), "fine"];
   const ids = await client.submitMany("any", [0, 1, 2, 3]);
   work(t, client, { any: (index) => results[index as number] }, { concurrency: 4 });
-  for (const id of ids.slice(0, 3)) await assert.rejects(client.result(id), /cannot report the outcome|cannot be stored/);
+  for (const id of ids.slice(0, 3)) await assert.rejects(client.result(id), /cannot report the outcome|unfinished work/);
   assert.equal(await client.result(ids[3]), "fine");
 });
 

@@ -2,7 +2,7 @@
 // Values that JSON would change, and handlers whose body would not run.
 import assert from "node:assert/strict";
 import { runInNewContext } from "node:vm";
-import { Client, Manager } from "../src/index.js";
+import { Client, type Job, Manager } from "../src/index.js";
 import { add, scenario, setUp, work } from "./scenario.js";
 
 class Point {
@@ -103,12 +103,27 @@ scenario("an argument that JSON would change is refused with its path, and nothi
   assert.deepEqual([(await server.api<{ tasks: [] }>("/tasks")).tasks, await manager.listSchedules()], [[], []]);
 });
 
-scenario("a result that JSON would change fails its job without a retry", async (t) => {
+scenario("a result that JSON would change fails its reader, and its job only if work is unfinished", async (t) => {
   const { client } = await setUp(t), runs: unknown[] = [];
   const ids = await client.submitMany("any", [...REFUSED.keys()], { retry: { attempts_max: 2, backoff_ms_min: 1 } });
   work(t, client, { any: (index) => (runs.push(index), REFUSED[index as number][0]) });
-  for (const [index, id] of ids.entries()) await assert.rejects(client.result(id), naming(`result${REFUSED[index][1]}`));
+  for (const [index, [, problem]] of REFUSED.entries()) {
+    await assert.rejects(client.result(ids[index]), naming(`result${problem}`));
+    assert.equal((await client.info(ids[index])).state, problem.includes("promise") ? "failed" : "succeeded", problem);
+  }
   assert.deepEqual(runs, [...REFUSED.keys()]);
+});
+
+scenario("a dependent fails only if it reads a result that JSON would change", async (t) => {
+  const { client } = await setUp(t), after = [await client.submit("any", "produces")];
+  const any = (role: unknown, { dependencies }: Job) => {
+    if (role === "produces") return { tags: new Set(["a"]) };
+    return role === "reads" ? dependencies[0].result : dependencies[0].id;
+  };
+  work(t, client, { any });
+  const [reader, waiter] = await client.submitMany("any", ["reads", "waits"], { after });
+  await assert.rejects(client.result(reader), { name: "JobFailed", message: /result.tags: JSON cannot hold a Set/ });
+  assert.equal(await client.result(waiter), after[0]);
 });
 
 scenario("ordinary values that lose no data are accepted", async (t) => {
