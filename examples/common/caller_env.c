@@ -63,11 +63,21 @@ static int env_number(const char *dir, const char *text, size_t len, uint64_t *r
 /* What is about this process alone, and not about its user's wishes. */
 static int is_own(const char *variable)
 {
-	static const char *const names[] = {
-		CALLER_ENV_SECRETS "=", "_=",          "PWD=",         "OLDPWD=",       "SHLVL=",      "DTSS_TASK=",
-		"DTSS_ATTEMPT=",        "DTSS_FENCE=", "DTSS_RESULT=", "DTSS_RESULTS=", "DTSS_STEPS=", "DTSS_FILES=",
-		"DTSS_GROUP_",          "DTSS_ITEM="
-	};
+	static const char *const names[] = { CALLER_ENV_SECRETS "=",
+					     "_=",
+					     "PWD=",
+					     "OLDPWD=",
+					     "SHLVL=",
+					     "DTSS_TASK=",
+					     "DTSS_ATTEMPT=",
+					     "DTSS_FENCE=",
+					     "DTSS_RESULT=",
+					     "DTSS_RESULTS=",
+					     "DTSS_STEPS=",
+					     "DTSS_FILES=",
+					     "DTSS_GROUP_",
+					     "DTSS_ITEM=",
+					     "DTSS_TASK_STORE=" };
 
 	for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
 		if (strncmp(variable, names[i], strlen(names[i])) == 0)

@@ -71,20 +71,23 @@
 #define REPEATED_HEADER "Dtss-Repeated" /* in a submit of dtss(1): another cell may have received it */
 #define JOINING_HEADER "Dtss-Joining"   /* from a new worker: it dials again if this cell already has workers */
 #define MISSING_CELLS_HEADER "Dtss-Missing-Cells"
-#define STORE_HEADER "Dtss-Store"       /* the identity of the store */
-#define FOLLOW_HEADER "Dtss-Follow"     /* the submitter is about to follow the output */
-#define FOLLOW_EXPECT_MS 5000           /* output waits this long for such a client; an agent gives up after 10 s */
-#define FOLLOW_EXPECT_MAX 1024          /* submitters that are remembered; the oldest gives way */
-#define ATTEMPT_HEADER "Dtss-Attempt"   /* the attempt that wrote a log */
-#define CURSOR_START "start"            /* the cursor of the first page of a list that is merged by time */
-#define CURSOR_LEN_MAX 3072             /* of such a list or a bulk operation, with all 256 cells */
-#define LEFT_OUT_HEADER "Dtss-Left-Out" /* bytes of a log that the response lacks */
-#define FOLLOW_CHUNK_MAX 65536          /* bytes read at once */
-#define INPUT_WAIT_MS 10000             /* so long an agent is kept waiting for what a task reads */
-#define RESULT_WAIT_MS_MAX 20000        /* likewise, who wants the result of a task: clients give up after 30 s */
-#define ARRAY_RESULTS_MAX 10000         /* indices whose results a dependent finds: as many as it may have parents */
-#define ARRAY_RESULTS_PAGE 32           /* indices on one page of results */
-#define ARRAY_RESULTS_BYTES 8388608     /* A response is continued after this size. Agents accept 16 MiB. */
+#define STORE_HEADER "Dtss-Store"         /* the identity of the store */
+#define FOLLOW_HEADER "Dtss-Follow"       /* the submitter is about to follow the output */
+#define FOLLOW_EXPECT_MS 5000             /* output waits this long for such a client; an agent gives up after 10 s */
+#define FOLLOW_EXPECT_MAX 1024            /* submitters that are remembered; the oldest gives way */
+#define LEASE_HEADER "Dtss-Lease"         /* in a submit: the lease of the job that makes it */
+#define SUBMITTER_HEADER "Dtss-Submitter" /* likewise, for a task that an agent runs */
+#define DETACH_HEADER "Dtss-Detach"       /* accept the submit although that task was cancelled */
+#define ATTEMPT_HEADER "Dtss-Attempt"     /* the attempt that wrote a log */
+#define CURSOR_START "start"              /* the cursor of the first page of a list that is merged by time */
+#define CURSOR_LEN_MAX 3072               /* of such a list or a bulk operation, with all 256 cells */
+#define LEFT_OUT_HEADER "Dtss-Left-Out"   /* bytes of a log that the response lacks */
+#define FOLLOW_CHUNK_MAX 65536            /* bytes read at once */
+#define INPUT_WAIT_MS 10000               /* so long an agent is kept waiting for what a task reads */
+#define RESULT_WAIT_MS_MAX 20000          /* likewise, who wants the result of a task: clients give up after 30 s */
+#define ARRAY_RESULTS_MAX 10000           /* indices whose results a dependent finds: as many as it may have parents */
+#define ARRAY_RESULTS_PAGE 32             /* indices on one page of results */
+#define ARRAY_RESULTS_BYTES 8388608       /* A response is continued after this size. Agents accept 16 MiB. */
 #define LIST_LIMIT_DEFAULT 100
 #define STORE_TROUBLE_MS 10000            /* how long /readyz remembers that the store refused a write */
 #define TRACE_BYTES_MAX 1099511627776     /* a terabyte: nobody looks further back */

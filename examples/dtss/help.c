@@ -128,7 +128,7 @@ const struct option_group help_task_groups[] = {
 	{ "Limits and fair share", "concurrency rate debounce debounce-max fair-key" },
 	{ "Start conditions", "in not-before after after-group on-failure await singleton hold start-deadline" },
 	{ "Control flow", "if unless allow-failure check-every after-run give-up" },
-	{ "Interruptions", "no-requeue" },
+	{ "Interruptions", "no-requeue detach" },
 	{ "Arrays", "array max-failed" },
 	{ "Notification", "notify-run notify-on expect" },
 	{ "Warnings", "strict allow" },

@@ -230,6 +230,8 @@ static const struct option_def options[] = {
 	  .commands = "submit" },
 	{ "dry-run", NULL, "print each task's command, environment and dependencies, but submit nothing", FLAG(dry_run),
 	  .commands = "submit" },
+	{ "detach", NULL, "inside a task: submit even if that task was cancelled or has timed out", FLAG(detach),
+	  .commands = "submit" },
 	{ "wait", NULL, "wait for the submitted tasks to finish, like dtss wait", FLAG(wait), .commands = "submit" },
 	{ "wait", NULL, "wait for the task to finish first", FLAG(wait), .commands = "result" },
 	{ "wait", NULL, "wait until the workers run no more tasks", FLAG(wait), .commands = "drain" },

@@ -19,9 +19,16 @@
  * The lists of fields are in fields.h, their growth in wire.h.
  */
 
-#define REQUEST_FOLLOW_UP 1 /* in reserved: a running task needs this SUBMIT in order to finish */
+/* In reserved: a running task needs this SUBMIT in order to finish. On a link to release 0.9, it stands in for the submitter. */
+#define REQUEST_FOLLOW_UP 1
+#define REQUEST_SUBMITTER_RELEASE 10 /* the first release that can decode a submitter */
 /* The extension bits that carry only filters. Each is present exactly if one of its filters is set. */
 #define REQUEST_FILTER_NEWS (REQUEST_NEWS_OWNER | REQUEST_NEWS_LABELS | QUERY_NEWS_ALL)
+
+static inline int request_has_submitter(const struct dtss_request *r)
+{
+	return r->submitter.task.v != 0 || r->submitter.fence != 0 || r->submitter.detach != 0;
+}
 
 /* For a valid request: returns 1 and a copy of its task query, or 0 and zeros if it has none. */
 int request_task_query(const struct dtss_request *r, struct dtss_task_query *ret_query);
@@ -35,7 +42,7 @@ size_t request_encode_forwarded(const struct dtss_request *request, const struct
 int request_check_forwarded(const struct dtss_request *request, struct dtss_problem *ret_problem);
 /* What has no encoding, and what a node would say of it: 0, DTSS_E_INVALID, DTSS_E_TOO_BIG; then ret_problem has static strings. */
 int request_check(const struct dtss_request *request, struct dtss_problem *ret_problem);
-/* The part of that check which concerns workflow, mark and change. If there is a workflow, it is copied to *ret_workflow. */
+/* The part of that check which concerns workflow, mark, change and submitter. If there is a workflow, it is copied to *ret_workflow. */
 int request_check_extensions(const struct dtss_request *r, struct dtss_workflow *ret_workflow,
 			     struct dtss_problem *ret_problem);
 /*

@@ -16,9 +16,25 @@ int request_task_query(const struct dtss_request *r, struct dtss_task_query *ret
 	return theirs != NULL && size_import(ret_query, sizeof *ret_query, theirs) == DTSS_OK;
 }
 
+static int request_check_submitter(const struct dtss_request *r, struct dtss_problem *ret_problem)
+{
+	const struct dtss_submitter *submitter = &r->submitter;
+
+	if (r->type != DTSS_REQUEST_SUBMIT)
+		return problem_say(ret_problem, DTSS_E_INVALID, "submitter", "none, except in a submission", 0);
+	if (submitter->task.v > DTSS_TASK_ID_MAX || (submitter->task.v == 0) != (submitter->fence == 0))
+		return problem_say(ret_problem, DTSS_E_INVALID, "submitter",
+				   "the ID of a task and the fencing token of its attempt, or neither", 0);
+	if (submitter->detach > 1)
+		return problem_say(ret_problem, DTSS_E_INVALID, "submitter.detach", "0 or 1", 0);
+	return DTSS_OK;
+}
+
 int request_check_extensions(const struct dtss_request *r, struct dtss_workflow *ret_workflow,
 			     struct dtss_problem *ret_problem)
 {
+	if (request_has_submitter(r) && request_check_submitter(r, ret_problem) < 0)
+		return DTSS_E_INVALID;
 	if (r->mark != NULL && r->type != DTSS_REQUEST_RETRY && r->type != DTSS_REQUEST_DRAIN &&
 	    r->type != DTSS_REQUEST_CORDON)
 		return problem_say(ret_problem, DTSS_E_INVALID, "reason", "none, except in a retry, drain or cordon",

@@ -45,7 +45,7 @@ static void request_get_news(struct pass *p, struct request_held *held)
 		&p->in, REQUEST_NEWS_CELLS | REQUEST_NEWS_FORWARD | REQUEST_NEWS_WORKFLOW | REQUEST_NEWS_MARK |
 				REQUEST_NEWS_ACTOR | (r->type == DTSS_REQUEST_TOKEN ? REQUEST_NEWS_TOKEN : 0) |
 				(r->type == DTSS_REQUEST_RUNS ? REQUEST_NEWS_ALLOW : 0) |
-				(r->type == DTSS_REQUEST_SUBMIT ? REQUEST_NEWS_FOLLOW_UP : 0) |
+				(r->type == DTSS_REQUEST_SUBMIT ? REQUEST_NEWS_FOLLOW_UP | REQUEST_NEWS_SUBMITTER : 0) |
 				(r->type == DTSS_REQUEST_MANY ? REQUEST_NEWS_PRIORITY : 0) |
 				(r->type == DTSS_REQUEST_RETRY ? REQUEST_NEWS_CHANGE : 0) |
 				(has_query ? REQUEST_FILTER_NEWS | REQUEST_NEWS_KEY : 0));
@@ -90,6 +90,12 @@ static void request_get_news(struct pass *p, struct request_held *held)
 		r->change = request_get_change(p);
 	query_get(p, query, news & REQUEST_NEWS_KEY);
 	p->in.failed |= news & REQUEST_NEWS_KEY && (query->key == NULL || news & REQUEST_NEWS_FORWARD);
+	if (news & REQUEST_NEWS_SUBMITTER) {
+		r->submitter.task.v = wire_get64(&p->in);
+		r->submitter.fence = wire_get64(&p->in);
+		r->submitter.detach = (uint64_t)wire_in_range(&p->in, wire_get8(&p->in), 0, 1);
+		p->in.failed |= !request_has_submitter(r);
+	}
 	query_get(p, query, news & QUERY_NEWS_ALL);
 	p->in.failed |= (query_parts(query) & REQUEST_FILTER_NEWS) != (news & REQUEST_FILTER_NEWS);
 }

@@ -41,7 +41,8 @@ static void request_put_news(struct wire_out *out, const struct dtss_request *r,
 				   (r->mark != NULL ? REQUEST_NEWS_MARK : 0) | (has_allow ? REQUEST_NEWS_ALLOW : 0) |
 				   (follows ? REQUEST_NEWS_FOLLOW_UP : 0) | (has_priority ? REQUEST_NEWS_PRIORITY : 0) |
 				   (actor != NULL ? REQUEST_NEWS_ACTOR : 0) | (owner != NULL ? REQUEST_NEWS_TOKEN : 0) |
-				   (r->change != NULL ? REQUEST_NEWS_CHANGE : 0));
+				   (r->change != NULL ? REQUEST_NEWS_CHANGE : 0) |
+				   (request_has_submitter(r) ? REQUEST_NEWS_SUBMITTER : 0));
 	query_put(out, &query, filters & REQUEST_NEWS_OWNER);
 	if (request_has_cells(r)) {
 		wire_put8(out, r->cell_flags);
@@ -66,6 +67,11 @@ static void request_put_news(struct wire_out *out, const struct dtss_request *r,
 	if (r->change != NULL)
 		request_put_change(out, r->change);
 	query_put(out, &query, key);
+	if (request_has_submitter(r)) {
+		wire_put64(out, r->submitter.task.v);
+		wire_put64(out, r->submitter.fence);
+		wire_put8(out, (uint32_t)r->submitter.detach);
+	}
 	query_put(out, &query, filters & QUERY_NEWS_ALL);
 }
 

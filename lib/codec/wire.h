@@ -99,13 +99,14 @@ enum request_news {
 	REQUEST_NEWS_LABELS = 8,  /* the further labels of the query in a FIND or MANY */
 	REQUEST_NEWS_WORKFLOW = 16,
 	REQUEST_NEWS_MARK = 32,
-	REQUEST_NEWS_ALLOW = 64,       /* of a RUNS */
-	REQUEST_NEWS_FOLLOW_UP = 128,  /* of a SUBMIT; it has no data */
-	REQUEST_NEWS_PRIORITY = 65536, /* of a MANY */
-	REQUEST_NEWS_ACTOR = 131072,   /* of the principal in the origin */
-	REQUEST_NEWS_TOKEN = 262144,   /* the owner of the token in a TOKEN */
-	REQUEST_NEWS_CHANGE = 524288,  /* of a RETRY, between cells */
-	REQUEST_NEWS_KEY = 1048576     /* of the query in a client's FIND or MANY */
+	REQUEST_NEWS_ALLOW = 64,         /* of a RUNS */
+	REQUEST_NEWS_FOLLOW_UP = 128,    /* of a SUBMIT; it has no data */
+	REQUEST_NEWS_PRIORITY = 65536,   /* of a MANY */
+	REQUEST_NEWS_ACTOR = 131072,     /* of the principal in the origin */
+	REQUEST_NEWS_TOKEN = 262144,     /* the owner of the token in a TOKEN */
+	REQUEST_NEWS_CHANGE = 524288,    /* of a RETRY, between cells */
+	REQUEST_NEWS_KEY = 1048576,      /* of the query in a client's FIND or MANY */
+	REQUEST_NEWS_SUBMITTER = 2097152 /* of a SUBMIT */
 };
 enum task_news {
 	TASK_NEWS_SUCCESSOR = 1,

@@ -110,6 +110,8 @@ uint64_t key_outcome(const struct dtss_sched *s, const struct dtss_task_spec *sp
  */
 uint64_t unique_choose_key(const struct dtss_sched *s, const struct dtss_task_spec *spec,
 			   char ret_key[DTSS_NAME_LEN_MAX + 1]);
+/* Returns 1 if the attempt is live and its task has not been cancelled. */
+int attempt_is_wanted(const struct dtss_sched *s, dtss_task_id id, uint64_t fence);
 /* Returns 1 if the task with this ID, which need not be unique, is stranded in that sense. */
 int unique_may_bypass(const struct dtss_sched *s, uint64_t id, const struct dtss_task_spec *spec);
 /* Returns 1 if a valid task finds a unique one with other dependencies, and cannot be made to run after it. */

@@ -119,19 +119,20 @@ struct attempts {
 	const struct enforcer *enforcer;
 	const struct accounts *accounts;
 	struct containers *containers;
-	int steps_fd;                      /* an epoll: some attempt has something to say of its steps */
-	const char *search;                /* --path */
-	const char *state_home;            /* --state-home, or NULL */
-	const char *secrets_dir;           /* --secrets-dir, or NULL */
-	const struct addresses *addresses; /* of the scheduler */
-	const char *store_file;            /* absolute, if --server is a file; else NULL */
-	const char *ca_file;               /* absolute; NULL: the system's certificates */
-	const char *dir;                   /* each gets a directory in it */
-	const char *worker;                /* the name, as it stands in a URL */
-	uint64_t cache_bytes;              /* --cache-size */
-	uint64_t oom_kills;                /* of the whole machine */
-	uint64_t oom_stale_ns;             /* when that count must be read again */
-	int at_once;                       /* one does not start, or needs results first: the next step sees to it */
+	int steps_fd;                          /* an epoll: some attempt has something to say of its steps */
+	const char *search;                    /* --path */
+	const char *state_home;                /* --state-home, or NULL */
+	const char *secrets_dir;               /* --secrets-dir, or NULL */
+	const struct addresses *addresses;     /* of the scheduler */
+	const char *store_file;                /* absolute, if --server is a file; else NULL */
+	const char *ca_file;                   /* absolute; NULL: the system's certificates */
+	const char *dir;                       /* each gets a directory in it */
+	const char *worker;                    /* the name, as it stands in a URL */
+	char store[2 * DTSS_IDENTITY_LEN + 1]; /* the store's identity in hexadecimal; "": not known yet */
+	uint64_t cache_bytes;                  /* --cache-size */
+	uint64_t oom_kills;                    /* of the whole machine */
+	uint64_t oom_stale_ns;                 /* when that count must be read again */
+	int at_once; /* one does not start, or needs results first: the next step sees to it */
 };
 
 /* Adds an attempt in the state ATTEMPT_INTENDED. Returns NULL if memory is short. */

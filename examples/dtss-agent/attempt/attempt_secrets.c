@@ -133,6 +133,8 @@ int attempt_secrets(struct attempt *a, const struct attempts *all, const struct 
 		err = add_token(a, all, spec, token);
 	else if (!err && spec->artifact_count > 0)
 		err = add_address(a, all, spec);
+	if (!err && all->store[0]) /* It tells the scheduler whether DTSS_TASK is one of its own tasks. */
+		err = spawn_set_variable(&a->spawn, "DTSS_TASK_STORE", all->store);
 	for (int i = 0; !err && i < 2; i++)
 		err = mask_init(&a->streams[i].mask, &a->secrets);
 	return err;

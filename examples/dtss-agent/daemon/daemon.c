@@ -426,6 +426,8 @@ static void daemon_messages(struct agent_daemon *d, struct dtss_time now)
 				credentials_remember_members(d->settings, &d->finder.addresses);
 			d->watched = message->u.answer.watched;
 			containers_set_store(&d->containers, message->u.answer.identity);
+			if (d->result == DTSS_OK)
+				text_hex(d->attempts.store, message->u.answer.identity, DTSS_IDENTITY_LEN);
 			watches_identity(&d->watches, message->u.answer.identity);
 			attempts_note_terms(&d->attempts, &message->u.answer, now.mono_ns);
 		}

@@ -90,6 +90,7 @@ struct cli {
 	int follow;
 	int wait;
 	int dry_run;
+	int detach; /* --detach */
 	int all;
 	int mine;
 	int force;

@@ -15,6 +15,25 @@
 
 #define URL_DEFAULT "http://127.0.0.1:8080"
 
+/*
+ * Names the task in which this command runs, so that its submissions are refused once it is cancelled or superseded. The
+ * scheduler disregards a task of another store.
+ */
+static struct curl_slist *append_submitter(const struct cli *cli, struct curl_slist *headers)
+{
+	const char *task = getenv("DTSS_TASK"), *fence = getenv("DTSS_FENCE"), *store = getenv("DTSS_TASK_STORE");
+	char line[sizeof SUBMITTER_HEADER + 128];
+
+	if (cli->detach)
+		headers = curl_slist_append(headers, DETACH_HEADER ": 1");
+	if (!task || !fence || !store)
+		return headers;
+	(void)snprintf(line, sizeof line, SUBMITTER_HEADER ": task=%llu; fence=%llu; store=%.*s",
+		       strtoull(task, NULL, 10), strtoull(fence, NULL, 10), (int)strspn(store, "0123456789abcdef"),
+		       store);
+	return curl_slist_append(headers, line);
+}
+
 static void address_headers(struct cli *cli)
 {
 	static const char *const types[] = { "Content-Type: application/json", "Content-Type: application/x-ndjson",
@@ -28,6 +47,7 @@ static void address_headers(struct cli *cli)
 		cli->headers[i] = cli->only_cell ? curl_slist_append(NULL, cell) : NULL;
 		cli->headers[i] = curl_slist_append(curl_slist_append(cli->headers[i], types[i]), "Expect:");
 		cli->headers[i] = curl_slist_append(cli->headers[i], PARTIAL_HEADER ": 1");
+		cli->headers[i] = append_submitter(cli, cli->headers[i]);
 		if (cli->token.text[0])
 			cli->headers[i] = curl_slist_append(cli->headers[i], line);
 	}

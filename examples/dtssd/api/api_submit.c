@@ -7,6 +7,7 @@
 #include "dtssd/api/conflict.h"
 #include "dtssd/api/job.h"
 #include "dtssd/api/pass.h"
+#include "dtssd/api/submitter.h"
 #include "dtssd/http/warnings.h"
 #include "dtssd/relay/tunnel.h"
 #include "dtssd/runs/api_run.h"
@@ -41,6 +42,7 @@ struct submit {
 	struct text outcomes;
 	const char *line; /* NDJSON: the next one, in the body */
 	const char *end;
+	struct dtss_submitter submitter; /* NDJSON: of every line */
 	int pumping;
 	int keyed; /* A task has a key, so the body is kept to explain a conflict. */
 	struct item items[];
@@ -249,6 +251,7 @@ static int is_about_workflow(const struct dtss_answer *answer)
 /* The node refused the task at that index. After a conflict, the task that has the key is fetched for comparison. */
 static void submit_refused(struct exchange *x, size_t index, const struct dtss_answer *answer)
 {
+	const int is_about_task = !is_about_workflow(answer) && answer->result != DTSS_E_FENCED;
 	struct submit *s = x->state;
 	char field[PROBLEM_FIELD_MAX];
 	struct problem p = { 0 };
@@ -263,8 +266,7 @@ static void submit_refused(struct exchange *x, size_t index, const struct dtss_a
 			refuse_conflict(x, index, NULL);
 		return;
 	}
-	problem_of_answer(&p, x->server, answer,
-			  s->form == SUBMIT_ARRAY && !is_about_workflow(answer) ? (long)index : -1);
+	problem_of_answer(&p, x->server, answer, s->form == SUBMIT_ARRAY && is_about_task ? (long)index : -1);
 	key_field(s, index, field);
 	if (answer->result == DTSS_E_CONFLICT && !is_about_workflow(answer))
 		problem_field(&p, DTSS_E_CONFLICT, field, "a key that is unique within this request");
@@ -310,6 +312,8 @@ static void submit_all(struct exchange *x, struct json_reader *r, json_t *whole,
 		reply_problem(x, &r->problem);
 		return;
 	}
+	if (submitter_read(x, &request.submitter) != 0)
+		return;
 	specs = json_reader_alloc(r, count, sizeof *specs);
 	if (!specs || job_read_tasks(r, x->body, whole, body, exchange_header(x, TRACE_HEADER), specs) != 0) {
 		reply_problem(x, &r->problem);
@@ -350,7 +354,7 @@ static void line_answered(struct exchange *x, const struct dtss_answer *answer)
 /* Puts one line to the node. An error is its outcome at once. */
 static void line_begin(struct exchange *x, struct submit *s, size_t index, const char *line, size_t len)
 {
-	struct dtss_request request = { .type = DTSS_REQUEST_SUBMIT };
+	struct dtss_request request = { .type = DTSS_REQUEST_SUBMIT, .submitter = s->submitter };
 	struct json_reader r = { 0 };
 	struct dtss_task_spec spec;
 	json_t *value = json_read_text(&r, line, len);
@@ -414,6 +418,8 @@ static void submit_lines(struct exchange *x)
 		reply_nomem(x);
 		return;
 	}
+	if (submitter_read(x, &s->submitter) != 0)
+		return;
 	s->line = body;
 	s->end = end;
 	x->answered = line_answered;

@@ -150,6 +150,11 @@ static void add_request_headers(json_t *array, const struct route *route)
 	json_array_append_new(array,
 			      flag_header(REPEATED_HEADER,
 					  "dtss(1) sends it when it repeats a submit that may have been executed"));
+	json_array_append_new(array, text_header(LEASE_HEADER, "The lease of the job that submits the tasks"));
+	json_array_append_new(array,
+			      text_header(SUBMITTER_HEADER, "The attempt of the command that submits the tasks"));
+	json_array_append_new(array, flag_header(DETACH_HEADER,
+						 "Set to 1 to submit from a task that was cancelled or has timed out"));
 }
 
 /* A parameter that may repeat is an array. It may also be one string, as in the clients that were generated for release 0.5. */

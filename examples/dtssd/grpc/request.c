@@ -78,6 +78,12 @@ void h2_request_header(struct h2_stream *stream, const char *name, size_t name_l
 		keep_value(stream, &stream->cell, value, "dtss-cell: expected at most one value");
 	else if (NAME_IS("dtss-partial"))
 		keep_value(stream, &stream->partial, value, "dtss-partial: expected at most one value");
+	else if (NAME_IS("dtss-lease"))
+		keep_value(stream, &stream->lease, value, "dtss-lease: expected at most one value");
+	else if (NAME_IS("dtss-submitter"))
+		keep_value(stream, &stream->submitter, value, "dtss-submitter: expected at most one value");
+	else if (NAME_IS("dtss-detach"))
+		keep_value(stream, &stream->detach, value, "dtss-detach: expected at most one value");
 	else if (NAME_IS(TRACE_HEADER) && !stream->traceparent) /* Tracing must not make a call fail. */
 		stream->traceparent = strdup(value);
 }
@@ -110,6 +116,10 @@ void h2_metadata_free(struct h2_stream *stream)
 	free(stream->cell);
 	free(stream->partial);
 	free(stream->traceparent);
+	free(stream->lease);
+	free(stream->submitter);
+	free(stream->detach);
+	stream->lease = stream->submitter = stream->detach = NULL;
 	stream->authorization = stream->once_key = stream->cell = stream->partial = stream->traceparent = NULL;
 	stream->metadata[0] = NULL;
 }
@@ -133,6 +143,9 @@ void h2_request_admit(struct h2_stream *stream)
 	pair = add_pair(pair, ONCE_HEADER, stream->once_key);
 	pair = add_pair(pair, CELL_HEADER, stream->cell);
 	pair = add_pair(pair, TRACE_HEADER, stream->traceparent);
+	pair = add_pair(pair, LEASE_HEADER, stream->lease);
+	pair = add_pair(pair, SUBMITTER_HEADER, stream->submitter);
+	pair = add_pair(pair, DETACH_HEADER, stream->detach);
 	(void)add_pair(pair, PARTIAL_HEADER, stream->partial);
 	if (refuses_headers(stream) || h2_exchange_renew(stream) != 0 || (stream->method->flags & GRPC_OPEN))
 		h2_metadata_free(stream); /* A client without a token must not be able to hold much memory. */

@@ -37,21 +37,24 @@ static const struct dtss_attempt_facts
 
 /* ---- the text of a lease ---- */
 
+static uint64_t lease_store_checksum(const uint8_t *identity)
+{
+	return text_hash(TEXT_HASH, identity, identity ? DTSS_IDENTITY_LEN : 0);
+}
+
 /* The checksums tell stores and tokens apart. They need no secret, because a token acts only under its own worker names. */
 static void lease_format(const struct exchange *x, dtss_task_id task, uint64_t fence, char text[LEASE_TEXT_CAP])
 {
 	const char *client = x->principal ? auth_client_name(x->principal) : "";
-	const uint8_t *identity = leases_identity(x->server);
-	const uint64_t store = text_hash(TEXT_HASH, identity, identity ? DTSS_IDENTITY_LEN : 0);
+	const uint64_t store = lease_store_checksum(leases_identity(x->server));
 	const int len = snprintf(text, LEASE_TEXT_CAP, "%" PRIu64 "-%" PRIu64 "-%016" PRIx64 "-", task.v, fence, store);
 
 	snprintf(text + len, (size_t)(LEASE_TEXT_CAP - len), "%016" PRIx64,
 		 text_hash(text_hash(TEXT_HASH, text, (size_t)len), client, strlen(client)));
 }
 
-int lease_parse(const struct exchange *x, const char *text, dtss_task_id *ret_task, uint64_t *ret_fence)
+int lease_attempt(const char *text, dtss_task_id *ret_task, uint64_t *ret_fence)
 {
-	char own[LEASE_TEXT_CAP];
 	int checked = 0, end = 0;
 
 	(void)sscanf(text, "%*16[0-9]-%*19[0-9]-%*16[0-9a-f]-%n%*16[0-9a-f]%n", &checked, &end);
@@ -59,10 +62,26 @@ int lease_parse(const struct exchange *x, const char *text, dtss_task_id *ret_ta
 		return DTSS_E_NOT_FOUND;
 	ret_task->v = strtoull(text, NULL, 10);
 	*ret_fence = strtoull(strchr(text, '-') + 1, NULL, 10);
+	return 0;
+}
+
+int lease_is_of_store(const char *text, const uint8_t *identity)
+{
+	const char *fence = strchr(text, '-') + 1;
+
+	return strtoull(strchr(fence, '-') + 1, NULL, 16) == lease_store_checksum(identity);
+}
+
+int lease_parse(const struct exchange *x, const char *text, dtss_task_id *ret_task, uint64_t *ret_fence)
+{
+	char own[LEASE_TEXT_CAP];
+
+	if (lease_attempt(text, ret_task, ret_fence) != 0)
+		return DTSS_E_NOT_FOUND;
 	if (DTSS_TASK_CELL(ret_task->v) != x->server->sched->cell)
 		return DTSS_E_NOT_LEADER;
 	lease_format(x, *ret_task, *ret_fence, own);
-	if (strncmp(own, text, (size_t)checked) != 0)
+	if (strncmp(own, text, (size_t)(strrchr(text, '-') + 1 - text)) != 0)
 		return DTSS_E_FENCED;
 	return strcmp(own, text) == 0 ? 0 : DTSS_E_DENIED;
 }

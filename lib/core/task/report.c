@@ -381,6 +381,14 @@ int dtss_sched_report(struct dtss_sched *s, struct dtss_time now, const struct d
 	return DTSS_E_FENCED;
 }
 
+int attempt_is_wanted(const struct dtss_sched *s, dtss_task_id id, uint64_t fence)
+{
+	const struct task *t = task_find(s, id.v);
+	const struct attempt *a = t ? task_live(t) : NULL;
+
+	return a && a->fence == fence && a->state != DTSS_ATTEMPT_STOPPING;
+}
+
 int dtss_sched_fence_live(const struct dtss_sched *s, dtss_task_id id, uint64_t fence)
 {
 	const struct task *t = task_find(s, id.v);

@@ -185,6 +185,7 @@ void node_cells_attach(struct dtss_node *n)
 	static const struct cell_hooks hooks = {
 		.submit_is_stale = cell_submit_is_stale,
 		.submit_will_wait = cell_submit_will_wait,
+		.submitter_look_up = cell_submitter_look_up,
 		.retry_is_refused = cell_retry_is_refused,
 		.has_queue = cell_has_queue,
 		.list_elsewhere = cell_list_elsewhere,

@@ -97,6 +97,8 @@ void node_linked_watch(struct dtss_node *n, struct dtss_time now);
 void node_linked_too_old(const struct node_linked *l, uint32_t release, const char *what, char *text, size_t cap);
 /* Adds that message to the response of an older scheduler that could not decode the request. */
 void node_linked_explain_version(const struct node_linked *l, struct node_request *r);
+/* Removes the submitter from the frame of r if the scheduler that is connected now cannot decode it. 0 or DTSS_E_NOMEM. */
+int node_linked_adapt(struct dtss_node *n, struct node_request *r);
 /* Call it for each valid request, before that is sent. */
 void node_linked_note_request(struct node_linked *l, const struct dtss_request *request);
 /* Returns 1 if the link must be closed, so that the next welcome leads to the replacement of its scheduler. */

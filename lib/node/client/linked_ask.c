@@ -81,6 +81,7 @@ static void linked_unreachable(struct dtss_node *n, struct node_request *r, int 
 int node_linked_encode(struct node_request *r, const struct dtss_request *request, const struct request_origin *origin,
 		       uint8_t *room, size_t cap)
 {
+	r->link.has_submitter = request_has_submitter(request);
 	r->link.frame_len = request_encode_forwarded(request, origin, room, cap);
 	if (r->link.frame_len > DTSS_LINK_FRAME_MAX)
 		return DTSS_E_TOO_BIG;
@@ -151,7 +152,8 @@ int node_linked_put(struct dtss_node *n)
 
 	while (l->state == LINKED_HERE && l->unsent != NULL && (l->sent < DTSS_LINK_ASKED_MAX || l->peer) &&
 	       link_stream_len(&l->out) < DTSS_LINK_UNREAD_MAX) {
-		if (link_stream_add(&l->out, l->unsent->link.frame, l->unsent->link.frame_len) < 0)
+		if (node_linked_adapt(n, l->unsent) < 0 ||
+		    link_stream_add(&l->out, l->unsent->link.frame, l->unsent->link.frame_len) < 0)
 			break;
 		l->unsent->link.sent = l->unsent->link.sent ? 2 : 1;
 		l->unsent = l->unsent->next;

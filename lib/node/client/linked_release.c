@@ -4,8 +4,8 @@
 #include "node/client/linked.h"
 
 /*
- * What a client does about a scheduler of an older release. It has no fallback: it replaces that scheduler if it is an automatic
- * one, and otherwise says what to upgrade.
+ * What a client does about a scheduler of an older release. It replaces that scheduler if it is an automatic one, and
+ * otherwise says what to upgrade. Only the submitter, which the library adds by itself, is left out for it.
  *
  *      first change, or a worker ──► hang up ──► WELCOME ──► dtssd --for FILE ──► hang up ──► WELCOME, which is accepted
  *
@@ -37,6 +37,30 @@ void node_linked_explain_version(const struct node_linked *l, struct node_reques
 	copy = keep_string(&r->keep, text);
 	problem->field = "";
 	problem->expected = copy != NULL ? copy : "";
+}
+
+int node_linked_adapt(struct dtss_node *n, struct node_request *r)
+{
+	struct dtss_request *request;
+	uint8_t *frame;
+	size_t len;
+
+	if (!r->link.has_submitter || n->linked->release >= REQUEST_SUBMITTER_RELEASE)
+		return 0;
+	if (request_decode(r->link.frame, r->link.frame_len, &n->mem, &request) != 0)
+		return DTSS_E_NOMEM;
+	request->reserved = request->submitter.task.v != 0 ? REQUEST_FOLLOW_UP : 0;
+	request->submitter = (struct dtss_submitter){ 0 };
+	len = request_encode_forwarded(request, request_origin(request), NULL, 0);
+	frame = keep_take(&r->keep, len);
+	if (frame != NULL) {
+		r->link.frame = frame;
+		r->link.frame_len = request_encode_forwarded(request, request_origin(request), frame, len);
+		r->link.has_submitter = 0;
+	}
+	r->keep.failed = 0; /* The next round tries again. */
+	request_free(request, &n->mem);
+	return frame != NULL ? 0 : DTSS_E_NOMEM;
 }
 
 void node_linked_note_request(struct node_linked *l, const struct dtss_request *request)

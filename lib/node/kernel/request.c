@@ -74,9 +74,27 @@ static int request_keep_extensions(struct dtss_node *n, struct node_request *r, 
 	return 1;
 }
 
+/*
+ * An attempt token names the submitter too, so the rule also holds for a script that uses the token with any HTTP client. Such a
+ * token is valid only in its own cell, which has done this before it forwards the request.
+ */
+static void request_keep_submitter(struct node_request *r, const struct dtss_request *request)
+{
+	struct dtss_submitter *submitter = &OP_SUBMIT(r).submitter;
+
+	*submitter = request->submitter;
+	OP_SUBMIT(r).is_follow_up = submitter->task.v != 0 || request->reserved == REQUEST_FOLLOW_UP;
+	if (submitter->task.v == 0 && r->principal != NULL && r->sender.origin == NULL) {
+		submitter->task = r->principal->task;
+		submitter->fence = r->principal->fence;
+	}
+}
+
 void node_request_begin(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 			const struct dtss_request *request)
 {
+	const int has_extensions = request->workflow != NULL || request->mark != NULL || request->change != NULL ||
+				   request_has_submitter(request);
 	size_t parts = request_parts(request);
 	int refusal;
 
@@ -86,9 +104,10 @@ void node_request_begin(struct dtss_node *n, struct dtss_time now, struct node_r
 		n->client->ask(n, now, r, request);
 		return;
 	}
-	if ((request->workflow != NULL || request->mark != NULL || request->change != NULL) &&
-	    request_keep_extensions(n, r, request))
+	if (has_extensions && request_keep_extensions(n, r, request))
 		return;
+	if (request->type == DTSS_REQUEST_SUBMIT)
+		request_keep_submitter(r, request);
 	if (n->hooks->route(n, now, r, request)) /* A full disk in this cell does not stop the requests for others. */
 		return;
 	refusal = node_refusal(n, request->type);

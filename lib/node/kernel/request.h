@@ -66,7 +66,9 @@ union request_op {
 		uint64_t conflict;    /* the task that has the key of an outbox row, but other options; or 0 */
 		size_t warn_at;       /* The search for warnings continues with this task. */
 		size_t outcome_at;    /* The outcomes of the keys of all earlier tasks have been read. */
-		uint8_t is_follow_up; /* see REQUEST_FOLLOW_UP */
+		struct dtss_submitter submitter; /* Its task is reset to 0 once a lookup has accepted it. */
+		node_resume *looked_up;          /* continues the request after that lookup */
+		uint8_t is_follow_up; /* 1: it comes from a task, and may use the allowance of a full store. */
 		uint8_t must_exist;   /* 1: it was admitted only because all its tasks existed. */
 	} submit;
 	struct {
@@ -195,6 +197,7 @@ struct node_request {
 		uint64_t token; /* The response quotes it. */
 		uint64_t queued_ns;
 		uint32_t sent;                /* 1: it may have been executed; 2: it was sent again. */
+		int has_submitter;            /* 1: the frame has that field, which an older scheduler rejects. */
 		struct answer_held *response; /* owns the memory that answer points to */
 	} link;
 	struct {                              /* Routing between cells: cells/call.h */

@@ -52,6 +52,7 @@ struct cell_hooks {
 	int (*submit_is_stale)(struct dtss_node *n, struct node_request *r, const struct dtss_task_spec *specs,
 			       size_t count);
 	void (*submit_will_wait)(const struct dtss_node *n, struct node_request *r);
+	int (*submitter_look_up)(struct dtss_node *n, struct dtss_time now, struct node_request *r);
 	int (*retry_is_refused)(struct dtss_node *n, struct node_request *r, const char *queue);
 	int (*has_queue)(const struct dtss_node *n, const char *queue);
 	int (*list_elsewhere)(struct dtss_node *n, struct dtss_time now, struct node_request *r);

@@ -34,6 +34,10 @@ int cell_submit_is_stale(struct dtss_node *n, struct node_request *r, const stru
 int cell_retry_is_refused(struct dtss_node *n, struct node_request *r, const char *queue);
 /* Notes that the submit belongs to this cell by the current map, before it waits for the store. */
 void cell_submit_will_wait(const struct dtss_node *n, struct node_request *r);
+/* Returns 0 if the submitting task belongs to this cell. Otherwise it reads the task from its cell, for submitter_found(). */
+int cell_submitter_look_up(struct dtss_node *n, struct dtss_time now, struct node_request *r);
+/* Returns the submitter for a part of the submit r that goes to that cell. */
+struct dtss_submitter cell_submitter_for(const struct dtss_node *n, const struct node_request *r, uint32_t cell);
 int cell_has_queue(const struct dtss_node *n, const char *queue);
 int cell_is_lookup(const struct node_request *r); /* 1: it was sent with CELL_ASK_LOOKUP. */
 /* Adds the task's cell to an explanation that is about missing workers. */

@@ -179,7 +179,8 @@ void place_split(struct dtss_node *n, struct dtss_time now, struct node_request 
 		const struct dtss_request request = { .size = sizeof request,
 						      .type = DTSS_REQUEST_SUBMIT,
 						      .u.submit = { specs, counts[cell] },
-						      .once = split_once(r, plan, cell) };
+						      .once = split_once(r, plan, cell),
+						      .submitter = cell_submitter_for(n, r, cell) };
 
 		for (size_t i = 0; i < plan->count; i++)
 			if (plan->tasks[i].cell == cell)

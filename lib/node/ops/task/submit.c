@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
-#include "codec/request.h"
 #include "codec/spec.h"
 #include "core/driver.h"
 #include "node/ops/flow/after_run.h"
 #include "node/ops/task/admission.h"
 #include "node/ops/task/graph_warn.h"
 #include "node/ops/task/submit_warn.h"
+#include "node/ops/task/submitter.h"
 
 /*
  * A copy that can be written to: what became of its dependencies is filled in. It has passed the check first, so that
@@ -185,18 +185,23 @@ void node_op_submit(struct dtss_node *n, struct dtss_time now, struct node_reque
 	const struct dtss_task_spec *specs = request->u.submit.specs;
 	size_t count = request->u.submit.count;
 	struct dtss_problem problem = { 0 };
+	enum submitter_check submitter;
 
 	if (specs == NULL || count == 0 || count > DTSS_SUBMIT_MANY_MAX) {
 		node_answer_invalid(n, r, "tasks", "1 to 10000 task specifications");
 		return;
 	}
+	submitter = submitter_check(n, r, specs, count);
+	if (submitter == SUBMITTER_UNKNOWN && !node_submit_keep(n, r, specs, count))
+		submitter_look_up(n, now, r, node_submit_unpark);
+	if (submitter != SUBMITTER_ACCEPTED)
+		return;
 	if (r->workflow != NULL && node_run_check_submit(n, r, specs, count))
 		return;
 	if (count > 1 && spec_check_payloads(specs, count, &problem) < 0) {
 		node_answer_problem(n, r, DTSS_E_TOO_BIG, &problem);
 		return;
 	}
-	OP_SUBMIT(r).is_follow_up |= request->reserved == REQUEST_FOLLOW_UP;
 	if (node_submit_parks(n, r, specs, count)) {
 		r->resume = node_submit_unpark;
 		if (!node_submit_keep(n, r, specs, count))

@@ -83,9 +83,10 @@ END_TEST
 
 static void check_env(const json_t *env)
 {
-	static const char *const names[] = { "PATH",         "HOME",       "LOGNAME",     "USER",
-					     "SHELL",        "LANG",       "A",           "DTSS_TASK",
-					     "DTSS_ATTEMPT", "DTSS_FENCE", "DTSS_RESULT", "DTSS_STEPS" };
+	static const char *const names[] = { "PATH",           "HOME",       "LOGNAME",     "USER",
+					     "SHELL",          "LANG",       "A",           "DTSS_TASK",
+					     "DTSS_ATTEMPT",   "DTSS_FENCE", "DTSS_RESULT", "DTSS_STEPS",
+					     "DTSS_TASK_STORE" };
 
 	for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
 		ck_assert_msg(json_object_get(env, names[i]) != NULL, "%s is missing", names[i]);

@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef DTSS_NODE_SUBMITTER_H
+#define DTSS_NODE_SUBMITTER_H
+
+#include "node/ops/ops.h"
+
+/*
+ * Refuses the submissions of an attempt that the scheduler has stopped or replaced, and of a unique task that submits itself.
+ * A refusal needs proof: a submitter whose task or attempt cannot be found is accepted.
+ */
+
+enum submitter_check {
+	SUBMITTER_ACCEPTED,
+	SUBMITTER_REFUSED, /* The request has been answered. */
+	SUBMITTER_UNKNOWN  /* Only the store or another cell has the task. Call submitter_look_up(). */
+};
+
+/* Checks the submitter of r against the engine. The tasks may still be invalid. */
+enum submitter_check submitter_check(struct dtss_node *n, struct node_request *r, const struct dtss_task_spec *specs,
+				     size_t count);
+/* Reads the submitting task, and then refuses r or calls resume. The request must own its tasks, in r->deps. */
+void submitter_look_up(struct dtss_node *n, struct dtss_time now, struct node_request *r, node_resume *resume);
+/* Completes that lookup. task is NULL if it was not found, and successor is the ID of its retry, or 0. */
+void submitter_found(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+		     const struct dtss_task_view *task, uint64_t successor);
+
+#endif
