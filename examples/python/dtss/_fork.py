@@ -23,7 +23,7 @@ FILL_S, FILL_POLL_S = 2.0, 0.01  # The worker waits this long for the psycopg po
 _kept: List[Any] = []  # If a child freed these objects, their finalizers would write to the parent's sockets.
 
 
-def _instances(module: str, name: str) -> List[Any]:
+def instances(module: str, name: str) -> List[Any]:
     """Unlike gc.get_objects(), this search writes to no object, so a child keeps sharing its parent's memory."""
     if not (kind := getattr(sys.modules.get(module), name, None)):
         return []
@@ -38,7 +38,7 @@ def _engines() -> List[Any]:
     def is_in_memory(url: Any) -> bool:
         return (":memory:" in (url.database or "") or url.query.get("mode") == "memory"
                 or (url.drivername.startswith("sqlite") and not url.database))
-    return [engine for engine in _instances("sqlalchemy.engine", "Engine") if not is_in_memory(engine.url)]
+    return [engine for engine in instances("sqlalchemy.engine", "Engine") if not is_in_memory(engine.url)]
 
 
 def _release_connections() -> List[Any]:
@@ -46,20 +46,20 @@ def _release_connections() -> List[Any]:
     for engine in _engines():
         if type(engine.pool).__name__ == "QueuePool":  # Other pools would need a loop, or close a busy connection.
             engine.dispose()
-    _kept.extend(_instances("sqlalchemy.engine", "Connection"))
+    _kept.extend(instances("sqlalchemy.engine", "Connection"))
     unused: List[Any] = []
     if "django.core.cache" in sys.modules and sys.modules["django.conf"].settings.configured:
         sys.modules["django.core.cache"].close_caches()  # caches.close_all() needs Django 4.1.
-    for wrapper in _instances("django.db.backends.base.base", "BaseDatabaseWrapper"):  # Each thread has its own.
+    for wrapper in instances("django.db.backends.base.base", "BaseDatabaseWrapper"):  # Each thread has its own.
         unused.append(wrapper.connection)
         if wrapper.vendor != "postgresql" and not wrapper.in_atomic_block:  # Its socket cannot be identified.
             with suppress(Exception):  # It may belong to another thread.
                 wrapper.close()
-    for pool in _instances("redis.connection", "ConnectionPool"):  # redis-py notices a fork by itself.
+    for pool in instances("redis.connection", "ConnectionPool"):  # redis-py notices a fork by itself.
         idle: Any = getattr(pool, "_available_connections", None) or getattr(pool, "_connections", ())
         unused += [getattr(connection, "_sock", None) for connection in idle]
     until = time.monotonic() + FILL_S
-    for pool in _instances("psycopg_pool", "ConnectionPool"):
+    for pool in instances("psycopg_pool", "ConnectionPool"):
         while not pool.closed and len(pool._pool) < pool.min_size and time.monotonic() < until:
             time.sleep(FILL_POLL_S)
         unused += pool._pool
@@ -122,7 +122,7 @@ class Inheritance:
         for engine in _engines():
             _kept.append(engine.pool)
             engine.pool = engine.pool.recreate()  # This is dispose(close=False), which needs SQLAlchemy 1.4.33.
-        for pool in _instances("psycopg_pool", "ConnectionPool"):
+        for pool in instances("psycopg_pool", "ConnectionPool"):
             if not pool.closed:
                 _reopen(pool)
         if self.children and (random := sys.modules.get("numpy.random")):

@@ -29,6 +29,7 @@ from . import _declared as c
 from ._attempt import Attempt, failure_level, log
 from ._control import SoftTimeout
 from ._exceptions import Error, Refused, Stopped, StopReason
+from ._exit import ChildExit, flush_before_fork
 from ._fork import Inheritance
 from ._interrupt import interruptibly, time_left
 from ._native import Hub
@@ -260,6 +261,7 @@ class Process:
             _private.update((self.channel, self.lifeline))
             with channel, lifeline:
                 _flush()  # Otherwise the child would write the buffered output again.
+                flush_before_fork()
                 self.pid = os.fork()
                 if self.pid == 0:
                     self._become_child(worker, channel, lifeline)
@@ -270,6 +272,7 @@ class Process:
     def _become_child(self, worker: Worker, channel: Connection, lifeline: Connection) -> None:
         status = 1
         try:
+            child_exit = ChildExit()
             start_session(lifeline)  # The supervisor holds the lease, so the job must not outlive it.
             _private.add(channel)
             _attempt.running.clear()
@@ -279,7 +282,10 @@ class Process:
             signal.set_wakeup_fd(-1)
             _signals.handle_stop(child.handle)
             _signals.set_mask(worker.mask - {signal.SIGTERM, SOFT_SIGNAL})
-            child.serve(self.announces, self.inheritance)
+            try:
+                child.serve(self.announces, self.inheritance)
+            finally:
+                child_exit.run()
             status = 0
         except Exception:
             traceback.print_exc()

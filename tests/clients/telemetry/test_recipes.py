@@ -19,6 +19,12 @@ def poll():
 
 poll.submit()
 '''
+BUFFERS_A_MESSAGE = '''
+buffered, send = [], Console.capture_envelope
+Console.capture_envelope = lambda self, envelope: buffered.append(envelope)
+Console.flush = lambda self, *arguments, **options: [send(self, buffered.pop()) for _ in list(buffered)]
+q.task(name="note")(lambda: sentry_sdk.capture_message("buffered")).submit()
+'''
 FAILS_IN_EVERY_WAY = '''
 import asyncio, ctypes, resource, time
 
@@ -63,9 +69,9 @@ for task in list(q.tasks.values())[1:]:
 @pytest.fixture(params=["threads", "processes"])
 def run(request, tmp_path):
     """Run a recipe with more jobs, by default one that snoozes once. Return the JSON values that it prints."""
-    def run(title, more=SNOOZES_ONCE):
+    def run(title, more=SNOOZES_ONCE, replace=("", "")):
         recipe = re.search(rf"\.Ss {title}\n.*?\.Bd -literal.*?\n(.*?)\.Ed", PAGE, re.S)[1]
-        recipe = "import os\n" + recipe.replace("q.work(", more + "q.work(")
+        recipe = "import os\n" + recipe.replace(*replace).replace("q.work(", more + "q.work(")
         if request.param == "processes":
             recipe = recipe.replace("dtss.open()", "dtss.open('jobs.db')").replace("q.work(", "q.work(processes=1, ")
         (tmp_path / "recipe.py").write_text(recipe)
@@ -83,6 +89,16 @@ def test_a_job_continues_the_trace_of_its_submitter(run):
     assert resize["parent_id"] == request["context"]["span_id"]
     assert resize["attributes"]["messaging.message.id"] == "1"
     assert [(span["parent_id"], span["status"]["status_code"]) for span in polls] == [(None, "UNSET")] * 2
+
+
+def test_spans_that_wait_in_a_batch_are_exported_once(run):
+    spans = run("OpenTelemetry", replace=("SimpleSpanProcessor", "BatchSpanProcessor"))
+    assert sorted(span["name"] for span in spans) == ["poll", "poll", "request", "resize"]
+
+
+def test_sentry_sends_a_message_that_waits_in_its_transport(run):
+    events = run("Sentry", BUFFERS_A_MESSAGE)
+    assert [event["message"] for event in events if "message" in event] == ["buffered"]
 
 
 def test_sentry_gets_one_event_for_a_failure_and_none_for_a_snooze(run):
