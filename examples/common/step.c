@@ -209,7 +209,7 @@ static int step_do(struct step *step, char **argv, int keep)
 	return EXIT_SUCCESS;
 }
 
-/* The agent remembers a hash of the arguments, and warns if a skipped step has others. Before 0.5, it responds with an error. */
+/* The agent remembers a hash of the arguments, and skips a step only if they are the same. */
 static void step_describe(struct step *step, char **argv)
 {
 	size_t len = 0;

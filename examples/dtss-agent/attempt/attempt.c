@@ -278,9 +278,11 @@ int attempts_exited(struct attempts *all, struct dtss_time now, const siginfo_t 
 /* A sensor's check stores its output and result only if it has succeeded, so that the next check can replace a failed one. */
 static void attempt_collect(struct attempts *all, struct attempt *a, struct dtss_time now)
 {
-	const int has_succeeded = a->outcome.cause == DTSS_CAUSE_EXIT && a->outcome.exit_code == 0 &&
-				  !(a->streams[0].held && a->interrupted);
+	int has_succeeded;
 
+	attempt_check_steps(a);
+	has_succeeded = a->outcome.cause == DTSS_CAUSE_EXIT && a->outcome.exit_code == 0 &&
+			!(a->streams[0].held && a->interrupted);
 	if (attempt_began(a) && a->heritage.place && has_succeeded)
 		result_find(&a->result, a->heritage.place, a->spawn.account, &a->secrets);
 	for (int i = 0; i < 2; i++) {

@@ -56,6 +56,14 @@ static void refuse_success(struct attempt *a)
 	};
 }
 
+void attempt_check_steps(struct attempt *a)
+{
+	if (!a->steps.refusal[0] || a->outcome.cause != DTSS_CAUSE_EXIT || a->interrupted)
+		return;
+	attempt_remark(a, "%s", a->steps.refusal);
+	refuse_success(a);
+}
+
 /* ---- before and after the command ---- */
 
 /* The parent directory is the agent's, so a task of another user or in a container cannot replace this one. */

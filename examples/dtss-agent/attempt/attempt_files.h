@@ -48,6 +48,8 @@ void attempts_limit_transfers(struct attempts *all, uint64_t end_ns);
 void attempts_release_receiving(struct attempts *all, uint64_t now_ns);
 /* If the artifacts have not been stored, this withdraws a success and keeps the files; see files/unsent.h. */
 void attempt_files_judge(struct attempt *a);
+/* Fails an attempt whose step was refused for its command, even if the script has ignored that error. */
+void attempt_check_steps(struct attempt *a);
 void attempt_files_fini(struct attempt *a);
 
 /* attempt_advice.c: adds a line to the task's stderr. */

@@ -13,6 +13,7 @@
 #include <unistd.h>
 #include "common/limits.h"
 #include "common/step.h"
+#include "common/step_command.h"
 #include "common/unix_path.h"
 #include "dtss-agent/base/limits.h"
 #include "dtss-agent/files/child.h"
@@ -165,12 +166,15 @@ static const char *book_add(struct steps *s, const struct dtss_step *step)
 /* An argument with a secret is left out, because the hash is stored and would confirm a guess. */
 static uint32_t details_hash(const struct steps *s, const char *arguments, size_t len)
 {
+	/* The attempt's directory is DIR/FENCE, and its socket is DIR/FENCE.own/steps. */
+	const char *own_end = strrchr(s->path, '.');
+	const size_t own_len = own_end ? (size_t)(own_end - s->path) : 0;
 	uint64_t hash = TEXT_HASH;
 
 	for (size_t at = 0, n; at < len; at += n + 1) {
 		n = strnlen(arguments + at, len - at);
-		hash = text_hash(text_hash(hash, arguments + at, secrets_find(s->secrets, arguments + at, n) ? 0 : n),
-				 "", 1);
+		hash = step_hash_argument(hash, arguments + at, secrets_find(s->secrets, arguments + at, n) ? 0 : n,
+					  s->path, own_len);
 	}
 	return (uint32_t)(hash ^ hash >> 32) & ~1U;
 }
@@ -184,25 +188,38 @@ static void details_add(struct steps *s, const struct steps_client *c)
 {
 	const uint32_t value = htole32(c->hash | (count_files(s) > c->files));
 
-	if (c->hash && s->len < STEPS_DETAILED_MAX) /* If this fails, the step is skipped without a check. */
+	if (c->hash) /* If this fails, the step is skipped without a check. */
 		(void)book_add(s, &(struct dtss_step){ STEP_DETAILS, &value, sizeof value });
 }
 
-/* Warns if skipping this step of the book probably loses work. */
-static void details_check(const struct steps *s, const struct steps_client *c, struct dtss_step step)
+/* Returns the details that follow this step of the book, or 0 if it has none. */
+static uint32_t details_of(const struct steps *s, struct dtss_step step)
 {
 	const size_t next = (size_t)((const char *)step.value - s->book) + step.value_len;
 	uint32_t value;
 
-	if (step.value_len == strlen(STEP_WROTE_FILE) && memcmp(step.value, STEP_WROTE_FILE, step.value_len) == 0)
-		warnings_add(s->warnings, s->secrets, DTSS_WARNING_STEP_FILES_LOST, c->name);
 	if (dtss_step_decode(s->book + next, s->len - next, &step, &(size_t){ 0 }) < 0 ||
 	    strcmp(step.name, STEP_DETAILS) != 0 || step.value_len < sizeof value)
-		return;
+		return 0;
 	memcpy(&value, step.value, sizeof value);
-	if (c->hash && c->hash != (le32toh(value) & ~1U))
-		warnings_add(s->warnings, s->secrets, DTSS_WARNING_STEP_MISMATCH, c->name);
-	if (le32toh(value) & 1)
+	return le32toh(value);
+}
+
+/* Returns 1 if both commands are known, and differ. */
+static int has_other_command(const struct steps *s, const struct steps_client *c, struct dtss_step step)
+{
+	const uint32_t hash = details_of(s, step) & ~1U;
+
+	return c->hash && hash && c->hash != hash;
+}
+
+/* Warns if skipping this step of the book probably loses files. */
+static void warn_of_files(const struct steps *s, const struct steps_client *c, struct dtss_step step)
+{
+	const int wrote_file = step.value_len == strlen(STEP_WROTE_FILE) &&
+			       memcmp(step.value, STEP_WROTE_FILE, step.value_len) == 0;
+
+	if (wrote_file || (details_of(s, step) & 1))
 		warnings_add(s->warnings, s->secrets, DTSS_WARNING_STEP_FILES_LOST, c->name);
 }
 
@@ -246,6 +263,20 @@ static void name_pass(struct steps *s, const char *name)
 	s->passed = c;
 }
 
+/* Finds an unused step with this name, any number and the client's command, because the order of a loop may vary. */
+static int find_same_command(const struct steps *s, const struct steps_client *c, const char *name,
+			     struct dtss_step *ret_step)
+{
+	size_t used;
+
+	for (size_t at = 0; at < s->len && dtss_step_decode(s->book + at, s->len - at, ret_step, &used) == 0;
+	     at += used)
+		if (step_has_name(ret_step->name, name) && (details_of(s, *ret_step) & ~1U) == c->hash &&
+		    !name_is_taken(s, ret_step->name))
+			return 1;
+	return 0;
+}
+
 /* The book is there. */
 static void client_answer(struct steps *s, struct steps_client *c)
 {
@@ -256,17 +287,22 @@ static void client_answer(struct steps *s, struct steps_client *c)
 	name[sizeof name - 1] = '\0';
 	for (int n = 2; name_is_taken(s, c->name); n++)
 		snprintf(c->name, sizeof c->name, "%s#%d", name, n);
-	if (book_find(s, c->name, &step)) {
-		if ((size_t)((const char *)step.value - s->book) > s->stored)
-			return; /* somebody told of it and went: it is on its way to the scheduler */
-		name_pass(s, c->name);
-		details_check(s, c, step);
-		client_say(c, '=', step.value, step.value_len);
-		c->state = CLIENT_SILENT;
-	} else {
+	if (!book_find(s, c->name, &step)) {
 		c->files = count_files(s);
 		client_say(c, '!', c->name, strlen(c->name));
 		c->state = CLIENT_WORKS;
+	} else if (has_other_command(s, c, step) && !find_same_command(s, c, name, &step)) {
+		snprintf(s->refusal, sizeof s->refusal, STEP_OTHER_COMMAND, name);
+		client_refuse(c, s->refusal);
+	} else if ((size_t)((const char *)step.value - s->book) > s->stored) {
+		memcpy(c->name, name,
+		       sizeof name); /* The record is not durable yet, so the client is answered later. */
+	} else {
+		snprintf(c->name, sizeof c->name, "%s", step.name);
+		name_pass(s, c->name);
+		warn_of_files(s, c, step);
+		client_say(c, '=', step.value, step.value_len);
+		c->state = CLIENT_SILENT;
 	}
 }
 
@@ -536,6 +572,7 @@ void steps_transfer(struct steps *s, int epoll_fd, struct state state)
 	STATE_NUMBER(state, "previous_ns", s->previous_ns);
 	STATE_NUMBER(state, "stdout", s->outputs[0]);
 	STATE_NUMBER(state, "stderr", s->outputs[1]);
+	STATE_CHARS(state, "refusal", s->refusal);
 	STATE_CHARS(state, "progress", s->progress.text);
 	clients_transfer(s, &s->clients, state_list(state, "clients"));
 	clients_transfer(s, &s->passed, state_list(state, "passed"));

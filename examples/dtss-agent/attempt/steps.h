@@ -28,7 +28,7 @@
  * "<" with the two bytes of step_previous() gets "=".
  *
  * A name that was used before in this attempt gets the next number, however that step came to its end; one whose command
- * failed keeps its own for the next try.
+ * failed keeps its own for the next try. A step is skipped only if it was completed with the same command.
  */
 struct steps_client;
 
@@ -53,8 +53,9 @@ struct steps {
 	uint64_t retry_ns; /* not before */
 	uint32_t failures; /* in a row */
 	uint64_t stall_ns; /* from when a step counts as delayed by an outage; 0: none waits, and none was delayed */
-	uint8_t previous, previous_err; /* see step_previous() */
-	uint64_t previous_ns;           /* when they were reported */
+	uint8_t previous, previous_err;        /* see step_previous() */
+	uint64_t previous_ns;                  /* when they were reported */
+	char refusal[DTSS_DETAIL_LEN_MAX + 1]; /* why a step could be neither skipped nor run; then the attempt fails */
 	struct progress_feed progress;
 	struct steps_client *clients;
 	struct steps_client *passed; /* what was done, or found to be, in this attempt */

@@ -42,14 +42,13 @@
 #define LAST_WORDS_MIN 16       /* bytes of it that say anything */
 #define LAST_WORDS_ROOM 15      /* bytes of an attempt's detail that introduce and terminate that line */
 #define USAGE_ROOM 32 /* bytes of an attempt's detail that its peak memory and CPU time usually take at most */
-#define STREAM_GIVE_UP_MS 90000  /* a scheduler that is back within a minute has lost no output */
-#define HERITAGE_ASKS 16         /* at a time: ten thousand are there within seconds */
-#define HERITAGE_MS_MAX 30000    /* without an answer about the tasks before it: a start is confirmed within 60 s */
-#define EXIT_RESULT_REFUSED 73   /* EX_CANTCREAT of sysexits.h: it succeeded, and its result was not taken */
-#define STEP_NAME_LEN_MAX 240    /* of a step, before its number: 255 with it */
-#define STEPS_STALL_MS 1000      /* A step that waits this long for the scheduler has met an outage. */
-#define STEPS_CLIENTS_MAX 64     /* steps of one attempt at a time; more wait until one is done */
-#define STEPS_DETAILED_MAX 65536 /* Steps beyond these bytes get no details, which would take the room of others. */
+#define STREAM_GIVE_UP_MS 90000 /* a scheduler that is back within a minute has lost no output */
+#define HERITAGE_ASKS 16        /* at a time: ten thousand are there within seconds */
+#define HERITAGE_MS_MAX 30000   /* without an answer about the tasks before it: a start is confirmed within 60 s */
+#define EXIT_RESULT_REFUSED 73  /* EX_CANTCREAT of sysexits.h: it succeeded, and its result was not taken */
+#define STEP_NAME_LEN_MAX 240   /* of a step, before its number: 255 with it */
+#define STEPS_STALL_MS 1000     /* A step that waits this long for the scheduler has met an outage. */
+#define STEPS_CLIENTS_MAX 64    /* steps of one attempt at a time; more wait until one is done */
 #define RETRY_MS_MIN 100
 #define RETRY_MS_MAX 2000
 #define RETRY_AFTER_MS_MAX 5000 /* however much later a server wants to be asked: two such pauses leave a lease time */

@@ -31,7 +31,8 @@ struct seen {
 
 struct recorded {
 	struct recorded *next;
-	uint64_t id; /* of the task: each index of an array has steps of its own */
+	uint64_t id;      /* of the task: each index of an array has steps of its own */
+	uint64_t command; /* its hash */
 	size_t len;
 	char value[DTSS_STEP_VALUE_LEN_MAX];
 	char name[];
@@ -40,6 +41,7 @@ struct recorded {
 struct client {
 	int fd;            /* -1: free */
 	uint64_t begin_ns; /* of its command; 0: none runs */
+	uint64_t command;  /* its hash */
 	char name[DTSS_NAME_LEN_MAX + 1];
 };
 
@@ -50,8 +52,9 @@ struct process {
 	size_t task;
 	uint64_t id, fence, begin_ns, kill_ns; /* 0: it is not to be killed */
 	int killed;
-	int is_condition; /* It is never killed, so that the kill hits the command. */
-	size_t asked;     /* names of steps so far, which are numbered */
+	int is_condition;     /* It is never killed, so that the kill hits the command. */
+	int has_refused_step; /* A step had another command than its record, so the attempt fails. */
+	size_t name_count;    /* of the steps that were completed or skipped, with their numbers */
 	char **names;
 	char place[PATH_LEN_MAX]; /* what an agent has for an attempt */
 	struct client clients[STAGE_CLIENTS_MAX];

@@ -260,8 +260,10 @@ static void finish(struct stage *s, struct process *p, int status)
 	struct dtss_typed_outcome outcome = { .cause = DTSS_CAUSE_EXIT, .exit_code = WEXITSTATUS(status) };
 	char text[DTSS_DETAIL_LEN_MAX + 1];
 	struct dtss_outcome packed;
-	int done = WIFEXITED(status) && WEXITSTATUS(status) == 0 && !p->is_condition;
+	int done = WIFEXITED(status) && WEXITSTATUS(status) == 0 && !p->is_condition && !p->has_refused_step;
 
+	if (p->has_refused_step && outcome.exit_code == 0)
+		outcome.exit_code = 1;
 	if (!p->killed && done && is_moment(s, p->task)) {
 		s->over = 1;
 		p->killed = 1;

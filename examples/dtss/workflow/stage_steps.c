@@ -7,6 +7,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 #include "common/descriptors.h"
+#include "common/step_command.h"
+#include "common/text.h"
 #include "common/unix_path.h"
 
 /* The other end of dtss step, see step.c, which an agent is elsewhere. */
@@ -46,27 +48,57 @@ void steps_close(struct process *p)
 	if (p->steps_fd >= 0)
 		close(p->steps_fd);
 	p->steps_fd = -1;
-	for (size_t i = 0; i < p->asked; i++)
+	for (size_t i = 0; i < p->name_count; i++)
 		free(p->names[i]);
 	free(p->names);
 	p->names = NULL;
-	p->asked = 0;
+	p->name_count = 0;
 }
 
-/* A name that is used again in the same attempt is numbered. */
-static void number(struct process *p, struct client *c, const char *name)
+static int name_is_taken(const struct process *p, const char *name)
 {
-	size_t used = 1;
+	for (size_t i = 0; i < p->name_count; i++)
+		if (strcmp(p->names[i], name) == 0)
+			return 1;
+	for (size_t i = 0; i < STAGE_CLIENTS_MAX; i++)
+		if (p->clients[i].begin_ns && strcmp(p->clients[i].name, name) == 0)
+			return 1;
+	return 0;
+}
 
-	for (size_t i = 0; i < p->asked; i++)
-		used += strcmp(p->names[i], name) == 0;
-	p->names = realloc(p->names, (p->asked + 1) * sizeof *p->names);
-	if (!p->names || !(p->names[p->asked++] = strdup(name)))
+static void name_take(struct process *p, const char *name)
+{
+	p->names = realloc(p->names, (p->name_count + 1) * sizeof *p->names);
+	if (!p->names || !(p->names[p->name_count++] = strdup(name)))
 		abort();
-	if (used == 1)
-		snprintf(c->name, sizeof c->name, "%.255s", name);
-	else
-		snprintf(c->name, sizeof c->name, "%.240s#%zu", name, used);
+}
+
+/* A name that is used again in the same attempt is numbered, unless its command has failed. */
+static void number(const struct process *p, struct client *c, const char *name)
+{
+	snprintf(c->name, sizeof c->name, "%.255s", name);
+	for (size_t n = 2; name_is_taken(p, c->name); n++)
+		snprintf(c->name, sizeof c->name, "%.240s#%zu", name, n);
+}
+
+static uint64_t hash_command(const struct process *p, const char *arguments, size_t len)
+{
+	uint64_t hash = TEXT_HASH;
+
+	for (size_t at = 0; at < len; at += strlen(arguments + at) + 1)
+		hash = step_hash_argument(hash, arguments + at, strlen(arguments + at), p->place, strlen(p->place));
+	return hash;
+}
+
+/* Returns an unused record with this name, any number and the client's command, or NULL. */
+static const struct recorded *find_same_command(const struct stage *s, const struct process *p, const struct client *c,
+						const char *name)
+{
+	for (const struct recorded *r = s->recorded; r; r = r->next)
+		if (r->id == p->id && r->command == c->command && step_has_name(r->name, name) &&
+		    !name_is_taken(p, r->name))
+			return r;
+	return NULL;
 }
 
 static const struct recorded *find(const struct stage *s, uint64_t id, const char *name)
@@ -91,6 +123,7 @@ static void record(struct stage *s, const struct process *p, const struct client
 		abort();
 	r->next = s->recorded;
 	r->id = p->id;
+	r->command = c->command;
 	r->len = len;
 	memcpy(r->value, value, len);
 	memcpy(r->name, c->name, strlen(c->name) + 1);
@@ -108,13 +141,27 @@ static void answer(struct client *c, char what, const char *value, size_t len)
 		client_close(c);
 }
 
+static void refuse(struct process *p, struct client *c, const char *name)
+{
+	char why[DTSS_DETAIL_LEN_MAX + 1];
+
+	snprintf(why, sizeof why, STEP_OTHER_COMMAND, name);
+	p->has_refused_step = 1;
+	answer(c, '-', why, strlen(why));
+}
+
 static void step_begins(struct stage *s, struct process *p, struct client *c, const char *name)
 {
 	const struct recorded *r;
 
 	number(p, c, name);
 	r = find(s, p->id, c->name);
+	if (r && r->command != c->command && !(r = find_same_command(s, p, c, name))) {
+		refuse(p, c, name);
+		return;
+	}
 	if (r) {
+		name_take(p, r->name);
 		answer(c, '=', r->value, r->len);
 		return;
 	}
@@ -131,7 +178,10 @@ static void hear(struct stage *s, struct process *p, struct client *c, const cha
 {
 	if (message[0] == '?') {
 		step_begins(s, p, c, message + 1);
-	} else if (message[0] == '%' || message[0] == '~') { /* A rehearsal shows no progress and no warnings. */
+	} else if (message[0] == '~') {
+		c->command = hash_command(p, message + 1, len - 1);
+		answer(c, '=', "", 0);
+	} else if (message[0] == '%') { /* A rehearsal shows no progress. */
 		answer(c, '=', "", 0);
 	} else if (message[0] == '^') {
 		answer(c, stage_signal(s, message + 1) == 0 ? '=' : '-', "", 0);
@@ -139,6 +189,7 @@ static void hear(struct stage *s, struct process *p, struct client *c, const cha
 		stage_kill(s, p);
 	} else {
 		record(s, p, c, message + 1, len - 1);
+		name_take(p, c->name);
 		c->begin_ns = 0;
 		answer(c, '=', "", 0);
 	}

@@ -35,10 +35,10 @@ START_TEST(no_step_is_done_twice)
 {
 	char expected[256] = "";
 
-	task("--retries 1", "n=0\n"
+	task("--retries 1", "n=0; export GROUP=$$\n"
 			    "while [ $((n += 1)) -le 20 ]; do\n"
-			    "	dtss step s$n -- sh -c \"echo $DTSS_ATTEMPT.$n >>$DIR/done; "
-			    "[ $DTSS_ATTEMPT.$n != 1.17 ] || kill -9 -$$\"\n"
+			    "	dtss step s$n -- sh -c \"echo \\$DTSS_ATTEMPT.$n >>$DIR/done; "
+			    "[ \\$DTSS_ATTEMPT.$n != 1.17 ] || kill -9 -\\$GROUP\"\n"
 			    "done");
 	ck_assert_int_eq(run.status, 0);
 	for (int n = 1; n <= 21; n++)
@@ -148,6 +148,33 @@ START_TEST(steps_may_run_side_by_side)
 }
 END_TEST
 
+/* The script ignores the step's error. The first 80 KiB of records show that late steps are checked too. */
+START_TEST(a_step_with_another_command_fails_its_task)
+{
+	task("--retries 1", "for n in $(seq 20); do dtss step --keep big -- head -c 4096 /dev/zero >/dev/null; done\n"
+			    "for name in ann bob; do\n"
+			    "	grep -qs $name $DIR/paid && continue\n"
+			    "	[ $name$DTSS_ATTEMPT != bob1 ] || exit 1\n"
+			    "	dtss step pay -- sh -c \"echo $name >>$DIR/paid\" || echo $?\n"
+			    "done");
+	ck_assert_int_eq(run.status, 73);
+	ck_assert_str_eq(run.out, "125\n");
+	ck_assert_ptr_nonnull(strstr(run.err, "put the item into the step's name"));
+	has("paid", "ann\n");
+}
+END_TEST
+
+START_TEST(the_order_of_a_loop_and_the_attempts_own_paths_may_change)
+{
+	task("--retries 1", "set -e; names='a b'; [ $DTSS_ATTEMPT = 1 ] || names='b a c'\n"
+			    "for name in $names; do dtss step --keep greet -- echo $name; done\n"
+			    "dtss step own -- true $DTSS_RESULT --in=$DTSS_RESULTS/1\n"
+			    "test $DTSS_ATTEMPT = 2");
+	ck_assert_int_eq(run.status, 0);
+	ck_assert_str_eq(run.out, "a\nb\nb\na\nc\n");
+}
+END_TEST
+
 Suite *suite_story_steps(void)
 {
 	Suite *suite = suite_create("story/steps");
@@ -162,6 +189,8 @@ Suite *suite_story_steps(void)
 	tcase_add_test(tcase, a_timeout_that_an_outage_has_caused_uses_no_retry);
 	tcase_add_test(tcase, outside_of_a_task_it_only_runs);
 	tcase_add_test(tcase, steps_may_run_side_by_side);
+	tcase_add_test(tcase, a_step_with_another_command_fails_its_task);
+	tcase_add_test(tcase, the_order_of_a_loop_and_the_attempts_own_paths_may_change);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }

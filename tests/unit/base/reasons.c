@@ -34,6 +34,20 @@ START_TEST(codes_and_values_are_unique)
 }
 END_TEST
 
+/* Nothing reports these warnings any more. They keep their codes, because stored tasks have them. */
+static const uint32_t retired[] = {
+	DTSS_WARNING_REPEATED_STEP,
+	DTSS_WARNING_STEP_MISMATCH,
+};
+
+static int is_retired(uint32_t reason)
+{
+	for (size_t i = 0; i < sizeof retired / sizeof retired[0]; i++)
+		if (retired[i] == reason)
+			return 1;
+	return 0;
+}
+
 START_TEST(the_manual_lists_every_reason_once)
 {
 	char path[4096], line[256], code[64];
@@ -52,8 +66,8 @@ START_TEST(the_manual_lists_every_reason_once)
 	}
 	ck_assert_int_eq(fclose(page), 0);
 	for (size_t i = 0; i < COUNT; i++)
-		ck_assert_msg(listed[i] == ((dtss_warning_bit(reasons[i]) != 0) == _i), "%s is listed %u times",
-			      dtss_reason_code(reasons[i]), listed[i]);
+		ck_assert_msg(listed[i] == ((dtss_warning_bit(reasons[i]) != 0) == _i && !is_retired(reasons[i])),
+			      "%s is listed %u times", dtss_reason_code(reasons[i]), listed[i]);
 }
 END_TEST
 

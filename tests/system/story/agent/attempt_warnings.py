@@ -146,7 +146,7 @@ def steps():
     once = "; [ $DTSS_ATTEMPT = 2 ]"
     step = f"{BUILD}/dtss step"
     s.check(
-        (f"{step} move -- true a; {step} move -- true $DTSS_ATTEMPT{once}", retry, "step_mismatch", "step move#2,"),
+        (f"{step} move -- true a; {step} move -- true b{once}", retry),
         (f"{step} fetch -- touch in.csv{once}", retry, "step_files_lost", "step fetch,"),
         (f"{step} fetch -- touch in.csv{once}", {**retry, "cwd": str(Path.cwd())}),
         (f"{step} dump -- echo data >dump.sql{once}", {**retry, "cwd": str(Path.cwd()), "strict": True,

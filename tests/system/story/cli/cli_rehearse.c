@@ -107,6 +107,15 @@ START_TEST(each_index_of_an_array_has_its_own_steps)
 }
 END_TEST
 
+START_TEST(a_skipped_step_must_have_the_same_command)
+{
+	rehearse("tasks:\n  a: dtss step pay -- true $DTSS_ATTEMPT; true\n", "--check true");
+	ck_assert_msg(strstr(run.out, " 1 problem found") != NULL, "%s%s", run.out, run.err);
+	rehearse("tasks:\n  a: dtss step pay -- true $DTSS_RESULT\n", "--check true");
+	ck_assert_msg(strstr(run.out, " 0 problems found") != NULL, "%s%s", run.out, run.err);
+}
+END_TEST
+
 Suite *suite_story_cli_rehearse(void)
 {
 	Suite *s = suite_create("story/cli_rehearse");
@@ -119,6 +128,7 @@ Suite *suite_story_cli_rehearse(void)
 	tcase_add_test(tcase, signals_and_resources_keep_their_order);
 	tcase_add_test(tcase, children_have_ended_before_the_next_attempt);
 	tcase_add_test(tcase, each_index_of_an_array_has_its_own_steps);
+	tcase_add_test(tcase, a_skipped_step_must_have_the_same_command);
 	suite_add_tcase(s, tcase);
 	return s;
 }
