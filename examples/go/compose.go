@@ -182,6 +182,7 @@ func (a *Attempt) readInputs(ctx context.Context) error {
 			return Fatal(fmt.Errorf("result of task %d: %w", id, err))
 		}
 	}
+	a.unspliced = a.Payload
 	a.Payload, err = a.splice(a.Payload, results)
 	return err
 }

@@ -32,8 +32,9 @@ func (IgnoreUnknownFields) ignoreUnknownFields() {}
 // A decoding is like json.Unmarshal, but keeps large integers in interfaces, and compares the decoded value with its JSON.
 type decoding struct {
 	text     []byte
-	defaults map[string]any // The members of the outermost object that the submitter has not set.
-	isReader bool           // The program has asked for a result, of which it may read only some fields.
+	defaults map[string]any    // The members of the outermost object that the submitter has not set.
+	zones    map[string]string // See zonesOf.
+	isReader bool              // The program has asked for a result, of which it may read only some fields.
 
 	checked        bool            // The text has been searched for invalid Unicode.
 	texts          map[string]bool // See isText.
@@ -45,7 +46,7 @@ type decoding struct {
 }
 
 // decodeArguments decodes the attempt's payload. An error that declines the attempt is ErrNoHandler.
-func (a *Attempt) decodeArguments(into any) error {
+func (a *Attempt) decodeArguments(into any) (err error) {
 	defaults := a.Headers["dtss-defaults"]
 	d := decoding{text: addDefaults(a.Payload, defaults)}
 	if defaults != "" {
@@ -53,6 +54,15 @@ func (a *Attempt) decodeArguments(into any) error {
 		_, _ = json.Unmarshal([]byte(defaults), &d.defaults), json.Unmarshal(a.Payload, &given) // run reports invalid JSON.
 		for name := range given {
 			delete(d.defaults, name)
+		}
+	}
+	if header := a.Headers[zonesHeader]; header != "" {
+		submitted := a.unspliced
+		if submitted == nil {
+			submitted = a.Payload
+		}
+		if d.zones, err = zonesOf(submitted, header); err != nil {
+			return err
 		}
 	}
 	_, isJob := into.(valueHolder)

@@ -310,6 +310,36 @@ func TestATimeKeepsTheZoneThatPythonNames(t *testing.T) {
 	expectError(t, "unknown zone", err, "booking.At[0] is in the time zone Moon/Tycho")
 }
 
+func TestAnArgumentKeepsTheZoneInItsHeader(t *testing.T) {
+	type booking struct {
+		Text  []any
+		Times []time.Time
+	}
+	ctx, jobs := serve(t, dtss.Names{
+		"raw": func(_ context.Context, a *dtss.Attempt) ([]byte, error) { return a.Payload, nil },
+		"book": dtss.Func(func(_ context.Context, in booking) (string, error) {
+			return fmt.Sprint(in.Text, in.Times[0].Location(), in.Times[1].Location()), nil
+		}),
+	}.Handle)
+	const noon, night = "2026-03-28T12:00:00+01:00", "2026-03-28T23:00:00+01:00"
+	ids, err := jobs.Submit(ctx, dtss.Task{Name: "raw", Payload: []byte(`"` + night + `"`)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	book := func(runs string, times ...string) (string, error) {
+		task := dtss.Task{Name: "book", Headers: map[string]string{"dtss-zones": `{"Text":[["Europe/Berlin",1]],"Times":` + runs + `}`}}
+		return dtss.Call[string](ctx, jobs, task, map[string]any{"Text": []any{dtss.Job[any]{ID: ids[0]}, noon}, "Times": times})
+	}
+	const runs = `[["Europe/Berlin",1],["Europe/Paris",1]]`
+	if got, err := book(runs, noon, night); got != "["+night+" "+noon+"] Europe/Berlin Europe/Paris" {
+		t.Error(got, err)
+	}
+	_, err = book(runs, noon, noon)
+	expectError(t, "two zones", err, "occurs in several time zones")
+	_, err = book(`[["Europe/Berlin",1e18]]`, noon, night)
+	expectError(t, "edited", err, "has been edited")
+}
+
 // resumed returns the error of an attempt that reads the text as the stored invoice of a step.
 func resumed(text string) error {
 	job := dtsstest.New(func(ctx context.Context, a *dtss.Attempt) (_ []byte, err error) {

@@ -3,7 +3,9 @@
 package dtss
 
 import (
+	"bytes"
 	"encoding/json"
+	"errors"
 	"reflect"
 	"regexp"
 	"strings"
@@ -13,8 +15,67 @@ import (
 
 // This file restores the time zones that Python sends; see "Time zones" in dtss_results(7).
 
-// zonedTime matches a whole JSON string that is a time with a suffix of RFC 9557, such as "[Europe/Berlin]".
-var zonedTime = regexp.MustCompile(`([^\\]|^)"(\d{4}-\d\d-\d\dT[\d:.]+(?:Z|[+-]\d\d:\d\d))\[[\w/+-]+\]"`)
+const (
+	zonesHeader = "dtss-zones"
+	timePattern = `\d{4}-\d\d-\d\dT[\d:.]+(?:Z|[+-][\d:.]+)`
+	unclearZone = "?" // The header has several zones for the text of a time, or does not fit the payload.
+)
+
+var (
+	plainTime = regexp.MustCompile(`^` + timePattern + `$`)
+	// zonedTime matches a whole JSON string that is a time with a suffix of RFC 9557, such as "[Europe/Berlin]".
+	zonedTime = regexp.MustCompile(`([^\\]|^)"(` + timePattern + `)\[[\w/+-]+\]"`)
+)
+
+// zonesOf returns the zone for the text of each time in a payload, or "" for a fixed offset.
+func zonesOf(payload []byte, header string) (map[string]string, error) {
+	var runs map[string][][2]any // for each argument, pairs of a zone and the number of successive times that have it
+	var arguments map[string]json.RawMessage
+	if json.Unmarshal([]byte(header), &runs) != nil || json.Unmarshal(payload, &arguments) != nil {
+		return nil, errors.New("the header " + zonesHeader + " and the arguments must be JSON objects")
+	}
+	zones := map[string]string{}
+	for name, argument := range arguments {
+		times := timesIn(argument)
+		for i, zone := range expandRuns(runs[name], len(times)) {
+			if other, isRepeated := zones[times[i]]; isRepeated && other != zone {
+				zone = unclearZone
+			}
+			zones[times[i]] = zone
+		}
+	}
+	return zones, nil
+}
+
+// timesIn returns the keys and strings of valid JSON that are times, in their order.
+func timesIn(text []byte) (times []string) {
+	decoder := json.NewDecoder(bytes.NewReader(text))
+	decoder.UseNumber()
+	for token, err := decoder.Token(); err == nil; token, err = decoder.Token() {
+		if s, _ := token.(string); plainTime.MatchString(s) {
+			times = append(times, s)
+		}
+	}
+	return times
+}
+
+// expandRuns returns the zones of an argument's n times.
+func expandRuns(runs [][2]any, n int) []string {
+	zones, total := make([]string, n), 0
+	for _, run := range runs {
+		zone, _ := run[0].(string)
+		count, _ := run[1].(float64)
+		for ; count > 0 && total <= n; count, total = count-1, total+1 {
+			if total < n {
+				zones[total] = zone
+			}
+		}
+	}
+	for i := 0; len(runs) > 0 && total != n && i < n; i++ {
+		zones[i] = unclearZone
+	}
+	return zones
+}
 
 // unmarshalZoned is json.Unmarshal for a text that may have suffixes, which time.Time rejects. If necessary, it decodes the text
 // without them. The comparison of the value then has to restore each one, and counts them off in zonesLeft.
@@ -44,6 +105,12 @@ func (d *decoding) takeSuffix(text string) string {
 func (d *decoding) restoreZone(t *time.Time, text, path string) {
 	name := d.takeSuffix(text)
 	if name == "" {
+		name = d.zones[text]
+	}
+	if name == unclearZone {
+		d.noteChange("%s has been edited, or occurs in several time zones; pass it in UTC", path)
+	}
+	if name == "" || name == unclearZone {
 		return
 	}
 	location, err := loadLocation(name)

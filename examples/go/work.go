@@ -48,6 +48,7 @@ type Attempt struct {
 	returnAt  time.Time // when it has waited too long for a slot; zero unless it is waiting for one
 	after     []uint64
 	hasInputs bool
+	unspliced []byte // the payload with its references, once readInputs has replaced them
 	allow     []string
 	uniqueKey string
 	link      ownerLink
