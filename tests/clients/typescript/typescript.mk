@@ -6,8 +6,8 @@ node_modules := $(abspath $(TOOLS))/node/node_modules
 typescript_build := $(abspath $(BUILD))/typescript
 
 # The output mirrors the source tree. Its package.json makes Node.js read it as CommonJS, wherever it is.
-$(BUILD)/typescript/package.json: $(wildcard tests/faults/disruptions/*.ts) tests/clients/typescript/tsconfig.json \
-		$(wildcard examples/typescript/*.json examples/typescript/*/*.ts)
+$(BUILD)/typescript/package.json: $(wildcard tests/faults/disruptions/*.ts tests/clients/interop/*.ts) \
+		tests/clients/typescript/tsconfig.json $(wildcard examples/typescript/*.json examples/typescript/*/*.ts)
 	@[ -d $(node_modules)/typescript ] || { echo 'the TypeScript package needs tsc; run make deps-typescript' >&2; exit 1; }
 	$(call say,TSC examples/typescript)
 	$(quiet)node $(node_modules)/typescript/bin/tsc -p tests/clients/typescript --typeRoots $(node_modules)/@types --outDir $(@D)
