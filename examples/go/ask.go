@@ -60,6 +60,11 @@ func (j *Jobs) newCall(kind uint32, frame func(token uint64) []byte) *call {
 }
 
 func (j *Jobs) exchange(ctx context.Context, kind uint32, frame func(token uint64) []byte) (*reader, error) {
+	return j.exchangeCall(ctx, kind, func() *call { return j.newCall(kind, frame) })
+}
+
+// exchangeCall sends the call that newCall makes under the lock, and waits for its response.
+func (j *Jobs) exchangeCall(ctx context.Context, kind uint32, newCall func() *call) (*reader, error) {
 	// A completed step and the trace of a panic are worth storing even if the attempt has just been stopped.
 	if err := ctx.Err(); err != nil && kind != askLogAppend {
 		j.mu.Lock()
@@ -67,7 +72,7 @@ func (j *Jobs) exchange(ctx context.Context, kind uint32, frame func(token uint6
 		return nil, &absence{err, j.why, j.conn == nil, false}
 	}
 	j.mu.Lock()
-	c := j.newCall(kind, frame)
+	c := newCall()
 	if len(c.frame) > frameMax {
 		j.mu.Unlock()
 		return nil, fail(-3, "the request is too large (%d bytes); the limit is %d", len(c.frame), frameMax)

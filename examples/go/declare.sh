@@ -10,6 +10,7 @@ cat >"$dir/declare.c" <<'END'
 #include <stdio.h>
 #include <string.h>
 #include <dtss.h>
+#include "codec/request.h"
 #include "codec/spec.h"
 #include "codec/wire.h"
 #include "core/dispatch/decline.h"
@@ -160,6 +161,8 @@ int main(void)
 	NUMBER(askRemove, DTSS_REQUEST_REMOVE);
 	NUMBER(askWorkers, DTSS_REQUEST_WORKERS);
 	NUMBER(requestKey, REQUEST_NEWS_KEY);
+	NUMBER(requestSubmitter, REQUEST_NEWS_SUBMITTER);
+	NUMBER(submitterRelease, REQUEST_SUBMITTER_RELEASE);
 	NUMBER(linksHealth, LINKS_NEWS_HEALTH);
 	NUMBER(linksProcesses, LINKS_NEWS_PROCESSES);
 	NUMBER(workerAgent, DTSS_WORKER_AGENT);

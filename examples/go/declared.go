@@ -397,6 +397,8 @@ const (
 	askRemove          = 20                    // DTSS_REQUEST_REMOVE
 	askWorkers         = 14                    // DTSS_REQUEST_WORKERS
 	requestKey         = 1048576               // REQUEST_NEWS_KEY
+	requestSubmitter   = 2097152               // REQUEST_NEWS_SUBMITTER
+	submitterRelease   = 10                    // REQUEST_SUBMITTER_RELEASE
 	linksHealth        = 32                    // LINKS_NEWS_HEALTH
 	linksProcesses     = 2097152               // LINKS_NEWS_PROCESSES
 	workerAgent        = 1                     // DTSS_WORKER_AGENT

@@ -131,8 +131,12 @@ type Task struct {
 	AvoidTags   []string // workers with these tags are chosen last
 
 	// Unique makes Key match only while its task is unfinished. Submitting a unique task with the same Name and Key
-	// then returns the existing ID, even if the other fields differ.
+	// then returns the existing ID, even if the other fields differ, unless that task starts later or expires sooner.
 	Unique bool
+
+	// Detach lets a handler submit the task although its own task was cancelled or has timed out, as for a cleanup.
+	// The context of the call must not be done, so pass context.WithoutCancel(ctx).
+	Detach bool
 
 	// See the man page dtss_warnings(7) for these two.
 	Strict bool     // a warning refuses or fails the task
@@ -279,8 +283,15 @@ func (j *Jobs) SubmitDetailed(ctx context.Context, tasks ...Task) ([]Submission,
 			return nil, errRefs
 		}
 	}
+	from, err := j.submitterOf(ctx, tasks)
+	if err != nil {
+		return nil, err
+	}
 	if record := recorder(ctx); record != nil {
 		for _, t := range tasks {
+			if err := checkRecorded(ctx, &t); err != nil {
+				return nil, err
+			}
 			if err := j.validate(ctx, t); err != nil {
 				return nil, err
 			}
@@ -294,15 +305,15 @@ func (j *Jobs) SubmitDetailed(ctx context.Context, tasks ...Task) ([]Submission,
 	if j, err = j.acting(ctx); err != nil {
 		return nil, err
 	}
-	submissions, err := j.submit(ctx, tasks)
+	submissions, err := j.submit(ctx, from, tasks)
 	if err != nil {
 		return nil, j.explainConflict(ctx, tasks, err)
 	}
 	return submissions, nil
 }
 
-func (j *Jobs) submit(ctx context.Context, tasks []Task) ([]Submission, error) {
-	r, err := j.ask(ctx, askSubmit, func(w *writer) {
+func (j *Jobs) submit(ctx context.Context, from submitter, tasks []Task) ([]Submission, error) {
+	r, err := j.askSubmitFrom(ctx, from, func(w *writer) {
 		w.reserve(160 * len(tasks))
 		w.u32(uint32(len(tasks)))
 		for i := range tasks {

@@ -88,6 +88,8 @@ type call struct {
 	sent   bool
 	resent bool
 	gone   bool // nobody waits for it
+
+	hasSubmitter bool // The frame ends with that field.
 }
 
 // Open is like the function Open, but uses these options.
@@ -526,6 +528,9 @@ func (j *Jobs) put() {
 		j.unsent = j.unsent[1:]
 		if !c.gone {
 			j.asked[c.token], c.sent, c.resent = c, true, c.sent
+			if c.hasSubmitter && j.greeting.release < submitterRelease {
+				c.dropSubmitter()
+			}
 			j.send(c.frame)
 		}
 	}

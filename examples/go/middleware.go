@@ -62,9 +62,6 @@ func (j *Jobs) prepare(ctx context.Context, t *Task) error {
 	if err := t.linkInputs(); err != nil {
 		return err
 	}
-	if a := Current(ctx); t.Unique && a != nil && a.Name == t.Name && a.uniqueKey == t.Key && len(t.After)+len(t.AfterRefs) == 0 {
-		warnOnce("the unique task %q submits itself, which adds no task; return Snooze to run it again", t.Name)
-	}
 	return t.check()
 }
 

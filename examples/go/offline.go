@@ -16,6 +16,7 @@ func init() {
 		a := attempt.(*Attempt)
 		a.offline, a.book.steps, a.book.known = store, store.Steps(), true
 		a.allow = store.Allow()
+		a.uniqueKey = store.UniqueKey()
 		done := make(chan struct{})
 		go a.call(context.WithValue(ctx, attemptKey{}, a), handler.(Handler), func(r []byte, f *failure) {
 			if result = r; f != nil {

@@ -125,6 +125,9 @@ func (j *Jobs) prepareTx(ctx context.Context, given []Task) (tasks []Task, texts
 	size := 0
 	for i := range tasks {
 		if err = j.prepare(ctx, &tasks[i]); err == nil {
+			err = j.checkInTx(ctx, &tasks[i])
+		}
+		if err == nil {
 			texts[i], err = tasks[i].json()
 		}
 		if err != nil {

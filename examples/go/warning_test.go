@@ -94,16 +94,3 @@ func TestRepeatedStepIsStored(t *testing.T) {
 		}
 	}
 }
-
-func TestAUniqueTaskThatSubmitsItselfWarns(t *testing.T) {
-	task := Task{Name: "poll", Key: "k", Unique: true}
-	ctx, j := working(t, Options{}, func(ctx context.Context, a *Attempt) ([]byte, error) {
-		_, err := a.jobs.Submit(ctx, task)
-		return nil, err
-	})
-	_, err := j.Result(ctx, submit(ctx, t, j, task))
-	must(t, err)
-	if _, found := warned.Load(`the unique task "poll" submits itself, which adds no task; return Snooze to run it again`); !found {
-		t.Error("no warning")
-	}
-}

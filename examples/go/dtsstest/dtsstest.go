@@ -98,7 +98,7 @@ func (j *Job) Attempt(ctx context.Context) Result {
 	if n := len(j.Results); n > 0 && j.Results[n-1].State >= dtss.Succeeded {
 		return j.Results[n-1]
 	}
-	t := j.task
+	t, testCtx := j.task, ctx
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	if t.Timeout > 0 {
@@ -107,7 +107,7 @@ func (j *Job) Attempt(ctx context.Context) Result {
 		defer release()
 	}
 	handlerCtx, recorder := Record(ctx)
-	s := &store{job: j, cancel: cancel}
+	s := &store{job: j, testCtx: testCtx, cancel: cancel}
 	attempt := &dtss.Attempt{Task: 1, Number: j.number, Fence: uint64(len(j.Results) + 1), Name: t.Name,
 		Payload: t.Payload, Argv: t.Argv, Queue: t.Queue, Labels: t.Labels, Headers: t.Headers, MaxAttempts: t.Attempts}
 	value, err := offline.Run(handlerCtx, s, attempt, j.handler)
@@ -123,7 +123,7 @@ func (j *Job) Attempt(ctx context.Context) Result {
 	if !r.Snoozed || len(r.Steps) > 0 || r.Stderr != "" {
 		j.number++
 	}
-	s.over = true
+	s.over, s.wasCancelled = true, testCtx.Err() != nil
 	j.Results = append(j.Results, r)
 	return r
 }
@@ -152,11 +152,13 @@ func (j *Job) decide(r *Result, stopped error) {
 
 // A store receives the steps, output and progress of one attempt.
 type store struct {
-	job    *Job
-	cancel context.CancelFunc
-	mu     sync.Mutex
-	result Result
-	over   bool // The attempt has crashed or ended.
+	job          *Job
+	testCtx      context.Context // If the test cancels it while the attempt runs, the task counts as cancelled.
+	cancel       context.CancelFunc
+	mu           sync.Mutex
+	result       Result
+	wasCancelled bool // before the attempt ended
+	over         bool // The attempt has crashed or ended.
 }
 
 func (s *store) Failures() int { return s.job.failures }
@@ -172,6 +174,19 @@ func (s *store) Warn(code string) {
 		}
 	}
 	s.result.Warnings = append(s.result.Warnings, code)
+}
+
+func (s *store) UniqueKey() string {
+	if !s.job.task.Unique {
+		return ""
+	}
+	return s.job.task.Key
+}
+
+func (s *store) IsCancelled() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.wasCancelled || (!s.over && s.testCtx.Err() != nil)
 }
 
 func (s *store) Steps() []byte { return append([]byte{}, s.job.steps...) }

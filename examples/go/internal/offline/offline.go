@@ -10,6 +10,8 @@ type Store interface {
 	Steps() []byte                          // the encoded steps that are complete
 	Record(name string, steps []byte) error // steps includes the new one
 	Failures() int
+	UniqueKey() string // "" unless the task is unique
+	IsCancelled() bool
 	Allow() []string
 	Warn(code string)
 	Log(text string)

@@ -1,0 +1,148 @@
+// SPDX-License-Identifier: MIT
+
+package dtss
+
+import (
+	"context"
+	"errors"
+	"strings"
+)
+
+// This file tells the scheduler which attempt makes a submission, so that it can refuse one that was cancelled or superseded.
+
+const (
+	submitterLen = 8 + 8 + 1 // the encoded task, fencing token and detach flag
+	uniqueSuffix = "~dtss"   // The scheduler appends it to the key of a unique task that passes over another one.
+	snoozeAdvice = "; to run it again, return dtss.Snooze"
+)
+
+// A submitter is the zero value for a submission that comes from no handler.
+type submitter struct {
+	task, fence uint64
+	detach      bool
+}
+
+// ownAttempt returns the attempt of ctx if its task is in the store of j, and otherwise nil.
+func (j *Jobs) ownAttempt(ctx context.Context) *Attempt {
+	a := Current(ctx)
+	if a == nil || a.jobs == nil || j == nil {
+		return nil
+	}
+	if a.jobs != j && (j.path == "" || a.jobs.path != j.path) {
+		return nil
+	}
+	return a
+}
+
+// submitterOf returns the submitter of these tasks, which must agree on Detach because they are accepted together.
+func (j *Jobs) submitterOf(ctx context.Context, tasks []Task) (submitter, error) {
+	var from submitter
+	for i := range tasks {
+		if from.detach = tasks[0].Detach; tasks[i].Detach != from.detach {
+			return from, fail(ErrInvalid.Code, "Detach is set for only some of the tasks; submit those in a call of their own")
+		}
+	}
+	if a := j.ownAttempt(ctx); a != nil {
+		from.task, from.fence = a.Task, a.Fence
+	}
+	return from, nil
+}
+
+// askSubmitFrom is like ask for a submission. body writes the tasks.
+func (j *Jobs) askSubmitFrom(ctx context.Context, from submitter, body func(w *writer)) (*reader, error) {
+	if from == (submitter{}) {
+		return j.ask(ctx, askSubmit, body)
+	}
+	if err := j.awaitWelcome(ctx); err != nil {
+		return nil, err
+	}
+	r, err := j.exchangeCall(ctx, askSubmit, func() *call {
+		c := j.newCall(askSubmit, func(token uint64) []byte {
+			return j.request(token, askSubmit, func(w *writer) {
+				body(w)
+				from.encode(w)
+			})
+		})
+		c.hasSubmitter = true
+		return c
+	})
+	var refusal *Error
+	if errors.As(err, &refusal) && refusal.Reason == "submits_itself" {
+		refusal.About += snoozeAdvice
+	}
+	return r, err
+}
+
+func (s submitter) encode(w *writer) {
+	w.hasNews = true
+	w.u32(noNews | requestSubmitter)
+	w.u64(s.task)
+	w.u64(s.fence)
+	if s.detach {
+		w.u8(1)
+	} else {
+		w.u8(0)
+	}
+}
+
+// dropSubmitter removes the field from the request, for a scheduler that cannot decode it.
+func (c *call) dropSubmitter() {
+	const maskLen = 4
+	w := &writer{b: c.frame[:len(c.frame)-maskLen-submitterLen]}
+	w.u32(noNews)
+	c.frame, c.hasSubmitter = w.seal(kindRequest, 2), false
+}
+
+// checkNotItself refuses a task that would be merged into the attempt's own unique task. It stands in for the scheduler, which
+// does not learn the submitter of a transaction's task, or of one that dtsstest records. a may be nil.
+func (a *Attempt) checkNotItself(t *Task) error {
+	if a == nil || !t.Unique || t.Name != a.Name || len(t.After)+len(t.AfterRefs) > 0 {
+		return nil
+	}
+	queue, key := t.Queue, a.uniqueKey
+	if queue == "" {
+		queue = "default"
+	}
+	for key != t.Key && strings.HasSuffix(key, uniqueSuffix) {
+		key = strings.TrimSuffix(key, uniqueSuffix)
+	}
+	if queue != a.Queue || key != t.Key {
+		return nil
+	}
+	return fail(ErrState.Code, "the unique task %q submits itself, which would add no task"+snoozeAdvice, t.Name).
+		because("submits_itself")
+}
+
+// checkInTx refuses a task of a transaction if the handler of ctx, which is still running, submits its own unique task.
+func (j *Jobs) checkInTx(ctx context.Context, t *Task) error {
+	a := Current(ctx)
+	if a == nil || !t.Unique {
+		return nil
+	}
+	if a.offline == nil && (j.ownAttempt(ctx) == nil || !a.isRunning()) {
+		return nil
+	}
+	return a.checkNotItself(t)
+}
+
+// isRunning reports whether the attempt has neither ended nor been told to stop.
+func (a *Attempt) isRunning() bool {
+	a.jobs.mu.Lock()
+	defer a.jobs.mu.Unlock()
+	return a.state != ended && a.stop == 0
+}
+
+// checkRecorded applies the scheduler's rules to a task that a handler in dtsstest submits.
+func checkRecorded(ctx context.Context, t *Task) error {
+	a := Current(ctx)
+	if a == nil || a.offline == nil {
+		return nil
+	}
+	if !a.offline.IsCancelled() {
+		return a.checkNotItself(t)
+	}
+	if t.Detach {
+		return nil
+	}
+	return fail(ErrFenced.Code, "task %d was cancelled; to submit its cleanup, set Detach", a.Task).because("submitter_cancelled")
+}
