@@ -350,6 +350,12 @@ inline const char *memory_location()
 	return ":memory:";
 }
 
+/* Returns true if the text of a problem with this field is a sentence, which cannot follow the word "expected". */
+inline bool is_sentence_field(const std::string &field)
+{
+	return field == "dependents" || field == "run" || field == "parameters" || field == "task";
+}
+
 /* Replaces the error of cancelling a finished task, which is DTSS_E_NOT_FOUND once the task has left the scheduler's memory. */
 inline void explain_finished(std::uint64_t id, problem &why)
 {
@@ -1688,8 +1694,10 @@ class core
 				c->why->text = answer.problem.expected;
 			else if (has_text && is_too_old)
 				c->why->text = answer.problem.expected;
-			else if (has_text)
+			else if (has_text && (is_sentence || is_sentence_field(string_of(answer.problem.field))))
 				c->why->text += ": " + std::string(answer.problem.expected);
+			else if (has_text)
+				c->why->text += ": expected " + std::string(answer.problem.expected);
 		} else if (c->take != nullptr) {
 			for (std::size_t i = 0; options_.on_warning && dtss_node_answer_warning(node_, i) != nullptr;
 			     i++)

@@ -304,7 +304,7 @@ static void explain_task(const struct dtss_answer *answer, struct problem *p)
 	char field[PROBLEM_FIELD_MAX];
 
 	snprintf(field, sizeof field, "tasks[%zu]%s", answer->problem.index, answer->problem.field + strlen("task"));
-	problem_field(p, answer->result, field, answer->problem.expected);
+	problem_of(p, answer->result, &(struct dtss_problem){ field, answer->problem.expected, 0 }, -1);
 }
 
 static void put_answered(struct exchange *x, const struct dtss_answer *answer)

@@ -95,7 +95,6 @@ int listing_read_set(struct exchange *x, const struct listing_choice *of, const 
 struct label_reader {
 	struct listing *listing;
 	const char *expected; /* what is wrong with a parameter, or NULL */
-	int has_empty;
 };
 
 static enum MHD_Result read_label(void *cls, enum MHD_ValueKind kind, const char *key, const char *text)
@@ -107,10 +106,6 @@ static enum MHD_Result read_label(void *cls, enum MHD_ValueKind kind, const char
 	(void)kind;
 	if (strcmp(key, "label") != 0)
 		return MHD_YES;
-	if (!text || !text[0]) { /* Like any filter, a single empty one counts as absent. */
-		r->has_empty = 1;
-		return MHD_YES;
-	}
 	if (l->query.label_count == DTSS_LABELS_MAX || strlen(text) >= sizeof l->label_texts[0] || text[0] == '=') {
 		r->expected = l->query.label_count == DTSS_LABELS_MAX ? "at most 32 labels" : "NAME or NAME=VALUE";
 		return MHD_NO;
@@ -130,8 +125,8 @@ static int read_labels(struct exchange *x, struct listing *l)
 	size_t first = 0;
 
 	exchange_each(x, MHD_GET_ARGUMENT_KIND, read_label, &r);
-	if (r.expected || (r.has_empty && l->query.label_count > 0))
-		return reply_field(x, DTSS_E_INVALID, "label", r.expected ? r.expected : "NAME or NAME=VALUE");
+	if (r.expected)
+		return reply_field(x, DTSS_E_INVALID, "label", r.expected);
 	if (l->array != 0) {
 		snprintf(l->array_text, sizeof l->array_text, "%llu", (unsigned long long)l->array);
 		l->query.label_name = DTSS_LABEL_ARRAY;
@@ -197,10 +192,32 @@ int listing_read_time(struct exchange *x, const char *field, const char *text, i
 	return 0;
 }
 
+#define FILTER_NAME(parameter, reader, about, option) #parameter,
+
+/* An empty filter, as from a variable that a script did not set, would select every task. */
+static enum MHD_Result refuse_empty_filter(void *x, enum MHD_ValueKind kind, const char *name, const char *value)
+{
+	static const char *const filters[] = { TASK_FILTERS(FILTER_NAME) TASK_FILTERS_FINISHED(FILTER_NAME) };
+
+	(void)kind;
+	if (value && value[0])
+		return MHD_YES;
+	for (size_t i = 0; i < sizeof filters / sizeof filters[0]; i++) {
+		if (strcmp(name, filters[i]) == 0) {
+			reply_field(x, DTSS_E_INVALID, name, "a value that is not empty");
+			return MHD_NO;
+		}
+	}
+	return MHD_YES;
+}
+
 int listing_read(struct exchange *x, struct listing *l)
 {
 	uint64_t state_set;
 
+	exchange_each(x, MHD_GET_ARGUMENT_KIND, refuse_empty_filter, x);
+	if (x->status)
+		return DTSS_E_INVALID;
 	if (listing_read_set(x, &states, l->state, &state_set) != 0 ||
 	    listing_read_set(x, &causes, l->cause, &l->query.causes) != 0 || read_labels(x, l) != 0 ||
 	    read_ids(x, l->id_list, l) != 0 || read_fingerprint(x, l) != 0 ||

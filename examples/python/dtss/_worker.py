@@ -94,7 +94,9 @@ class ThreadRunner:
         attempt = Attempt(self.worker, self.worker.queue.tasks[work.name], work)
         outcome = attempt._run()
         timed_out = work.timeout_ms and self.worker.hub.timed_out(work)
-        if timed_out or (outcome.cause == c.DTSS_CAUSE_CANCEL and not self.worker.recalling):
+        was_stopped = outcome.cause == c.DTSS_CAUSE_CANCEL and not self.worker.recalling
+        # A cancelled job can return as usual. It has not succeeded then, but only the log needs to know.
+        if timed_out or was_stopped or (log.isEnabledFor(logging.INFO) and self.worker.hub.is_cancelled(work)):
             level, cause = describe_stop(self.worker, work)
             log.log(level, "dtss: job %d (%s) %s%s", work.task, work.name, cause,
                     COROUTINE_ENDED if attempt._was_async else ", and has stopped")

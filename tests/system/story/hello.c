@@ -177,6 +177,10 @@ START_TEST(cpp_runs_the_scheduler_in_its_process)
 		   "DTSS_E_FORKED\n");
 	outside_ok("PATH= ./a.out hold ./a.out",
 		   "to use a file from several processes, open it as shared:PATH in all of them\n");
+	outside_ok("PATH= ./a.out mistakes && ! ls -d *:* 2>/dev/null",
+		   "DTSS_E_INVALID DTSS_E_INVALID DTSS_E_INVALID DTSS_E_INVALID DTSS_E_INVALID DTSS_E_INVALID \n1\n"
+		   "task 1 has already finished, so it cannot be cancelled\ntask_succeeded\n"
+		   "name: invalid argument: expected at most 255 bytes\n");
 	outside_ok("PATH= ./a.out settings", "DTSS_E_FULL\n2\n");
 	outside_ok("PATH= ./a.out outage 2>log; grep -c 'store failed' log",
 		   "hello!! 0\nhello!! 0\nstep 0\nDTSS_E_IO\n1\n");

@@ -126,6 +126,31 @@ static void errors(const std::string &)
 	dtss::open("closed.db", dtss::in_process()); /* The failed call has closed that store. */
 }
 
+static void mistakes(const std::string &)
+{
+	dtss::problem why;
+
+	for (const char *location : { static_cast<const char *>(std::getenv("UNSET_SETTING")), "", "jobs:8080" })
+		for (const dtss::options &options : { dtss::options(), dtss::in_process() }) {
+			dtss::open(location, options, why);
+			std::cout << dtss_errname(why.code) << " ";
+		}
+	std::cout << "\n" << dtss::open(":memory:", dtss::in_process()).submit({ "first" }) << "\n";
+
+	dtss::node jobs = dtss::open(":memory:");
+	const std::uint64_t cancelled = jobs.submit({ "first" });
+
+	jobs.cancel(cancelled);
+	jobs.cancel(cancelled, why);
+	std::cout << why.text << "\n";
+	jobs.work(1, [](dtss::attempt &) {});
+	jobs.wait(jobs.retry(cancelled));
+	jobs.retry(cancelled, why);
+	std::cout << why.reason << "\n";
+	jobs.submit({ std::string(256, 'n') }, why);
+	std::cout << why.text << "\n";
+}
+
 /* The only thread of one member waits for a child that the other member runs. */
 static void cluster(const std::string &conninfo)
 {
@@ -272,6 +297,7 @@ int main(int argc, char **argv)
 		{ "crash", crash },       { "resume", resume },       { "settings", settings }, { "errors", errors },
 		{ "cluster", cluster },   { "declining", declining }, { "hold", hold },         { "held", held },
 		{ "deadlock", deadlock }, { "outage", outage },       { "nested", nested },     { "limit", limit },
+		{ "mistakes", mistakes },
 	};
 
 	all.at(argv[1])(argc > 2 ? argv[2] : "");

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include "base/text.h"
 #include "node/cells/place/plan.h"
 
 #include <stdio.h>
@@ -77,6 +78,7 @@ static void split_fail_partly(struct dtss_node *n, struct node_request *r, const
 {
 	const struct dtss_answer *answer = &failed->answer;
 	const int has_words = answer->problem.expected != NULL && answer->problem.expected[0] != '\0';
+	const int is_sentence = answer->result == DTSS_E_DENIED || text_same(answer->problem.field, DTSS_CELL_FIELD);
 	char where[24], text[2 * sizeof r->expected];
 	const struct dtss_problem problem = { DTSS_CELL_FIELD, text, 0 };
 	size_t len;
@@ -90,7 +92,7 @@ static void split_fail_partly(struct dtss_node *n, struct node_request *r, const
 	else
 		(void)snprintf(text + len, sizeof text - len, "cell %u rejected task [%lu]: %s%s",
 			       (unsigned)failed->cell.part->cell, (unsigned long)split_culprit(r->cell.route, failed),
-			       has_words ? "expected " : "",
+			       has_words && !is_sentence ? "expected " : "",
 			       has_words ? answer->problem.expected : dtss_strerror(answer->result));
 	node_answer_problem(n, r, split_may_recover(answer->result) ? DTSS_E_UNKNOWN : DTSS_E_STATE, &problem);
 }

@@ -478,7 +478,8 @@ static int schedule_refuse_workflow(struct dtss_node *n, struct node_request *r,
 		return 0;
 	if (request->what == DTSS_SCHEDULE_FIRE && r->workflow->source == NULL)
 		return 0;
-	node_answer_invalid(n, r, "parameters", "a source and parameters only in a schedule that runs a workflow");
+	node_answer_invalid(n, r, "parameters",
+			    "only a schedule that runs a workflow can have a source and parameters");
 	return 1;
 }
 

@@ -6,9 +6,8 @@
 Suite *suite_story_http_bulk(void);
 
 static const char *const scenarios[] = {
-	"every_bulk_route_refuses_what_it_would_ignore",
-	"a_body_may_repeat_the_url",
-	"listings_and_the_routes_for_one_task_stay_lenient",
+	"every_bulk_route_refuses_what_it_would_ignore",     "a_body_may_repeat_the_url",
+	"listings_and_the_routes_for_one_task_stay_lenient", "an_empty_filter_lists_nothing",
 	"commands_refuse_a_filter_that_selects_everything",
 };
 

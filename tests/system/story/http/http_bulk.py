@@ -98,11 +98,18 @@ def a_body_may_repeat_the_url():
 
 def listings_and_the_routes_for_one_task_stay_lenient():
     server = populated()
-    for query in "array=0", "name=", "name", "until=1970-01-01T00:00:00Z":
+    for query in "array=0", "until=1970-01-01T00:00:00Z":
         same(len(server.call(f"/tasks?{query}")["tasks"]), 4)
     for body in "[7]", '{"a":1,}', {"error": "a note", "limit": 1, "ids": []}:
         same(server.call(f"/tasks/{server.submit()}/cancel", body)["state"], "cancelled")
     same(server.call("/tasks/4/retry", {"error": "KeyError", "arg": "x"})["retry_of"], 4)
+
+
+def an_empty_filter_lists_nothing():
+    server = populated()
+    for query, field in ("key=", "key"), ("name", "name"), ("queue=q&label=", "label"), ("state=ready&state=", "state"):
+        for route in "/tasks", "/errors":
+            same(refusal(server, f"{route}?{query}", None), field)
 
 
 def commands_refuse_a_filter_that_selects_everything():
