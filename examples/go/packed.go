@@ -18,6 +18,7 @@ import (
 //	err      a circumstance above every errno value, or packedDelay with flags and the delay
 //	detail   image_digest=DIGEST; usage=PEAKKiB,CPUms,DURATIONms; warn=CODE(ARGUMENT); MESSAGE, with any of these parts
 //	tags     dtss:prefetch:COUNT, dtss:queue:NAME, and dtss:queue+QUEUE.PART:TEXT for each part of a long name
+//	result   lostMark after a text that is not JSON
 
 type circumstance int
 

@@ -32,6 +32,8 @@ static const struct dtss_attempt_facts
 			  .message = "the arguments and the results of the dependencies exceed 64 MiB"),
 	unresolved = FAILURE(.control = DTSS_CONTROL_FATAL,
 			     .message = "the arguments refer to a task that is not a succeeded dependency"),
+	lost_input = FAILURE(.control = DTSS_CONTROL_FATAL,
+			     .message = "a result in the arguments cannot be restored; dtss result prints the reason"),
 	unreadable =
 		FAILURE(.outage = DTSS_CIRCUMSTANCE_TRANSIENT, .message = "cannot read the result of a dependency");
 
@@ -311,6 +313,21 @@ static const char *header_of(const struct dtss_task_spec *spec, const char *name
 	return NULL;
 }
 
+/* A task that only waits for a dependency does not need its result, so only the references count. */
+static int has_lost_input(const struct delivery *d, const struct dtss_task_spec *spec)
+{
+	const char *at = spec->payload;
+	uint64_t id;
+
+	while (at && reference_next(spec, &at, &id)) {
+		const struct text *result = &input_find(d, id, d->input_count)->result.text;
+
+		if (result->len > 1 && splice_is_lost(result->bytes, result->len - 1))
+			return 1;
+	}
+	return 0;
+}
+
 /* Adds the defaults of a Python declaration, which are an object too, and replaces the references. */
 static void args_resolve(const struct delivery *d, const struct dtss_task_spec *spec, struct text *args)
 {
@@ -384,6 +401,8 @@ void delivery_run(struct delivery *d)
 				return;
 			d->failure = &unreadable;
 		}
+		if (!d->failure && has_lost_input(d, g->spec))
+			d->failure = &lost_input;
 		if (!d->failure)
 			lease_write(d, g);
 		if (d->failure) {

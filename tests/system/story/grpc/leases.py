@@ -426,6 +426,12 @@ def a_result_fills_exactly_one_value():
         else:
             same(base64.b64decode(lease["args_base64"]), expected)
         act(server, lease, "complete")
+    source = submit(server)
+    act(server, one(server), "complete", result_base64=base64.b64encode(b"it cannot be restored\t \t").decode())
+    reader = submit(server, args=[{"$job": source}], after=[source], tags=["dtss:inputs"])
+    follower = submit(server, after=[source])
+    same(one(server, max=2)["id"], follower)
+    has(server.wait_state(reader, "failed")["attempts"][0]["detail"], "cannot be restored")
 
 
 def a_lease_belongs_to_its_token():
