@@ -197,7 +197,7 @@ static int features_work(struct dtss_node *n, struct dtss_time now)
 	more |= node_runs_work(n, now);
 	more |= node_pending_work(n, now);
 	more |= WITH_CELLS(node_cells_round(n, now));
-	return node_needed(n) || more;
+	return node_needed(n, now) || more;
 }
 
 static int features_prepare(struct dtss_node *n, struct dtss_time now)

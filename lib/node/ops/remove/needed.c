@@ -40,6 +40,7 @@ void node_needed_forget(struct dtss_node *n)
 
 	if (d->state == NEEDED_UNKNOWN)
 		return;
+	node_chains_forget(n);
 	map_fini(&d->tasks, &n->mem);
 	keep_fini(&d->keep);
 	d->state = NEEDED_UNKNOWN;
@@ -75,6 +76,7 @@ void node_needed_add(struct dtss_node *n, dtss_task_id id, const struct dtss_tas
 
 		if (siblings != NULL && after >= DTSS_TASK_SIBLING)
 			after = siblings[after - DTSS_TASK_SIBLING].v;
+		node_chains_add(n, after);
 		if (needed_link(n, after, id.v) != 0)
 			node_needed_forget(n);
 	}
@@ -141,6 +143,44 @@ void node_needed_drop(struct dtss_node *n, uint64_t id, uint64_t dependent)
 	task->edges = task->edges->next;
 	if (task->edges == NULL)
 		map_remove(&n->ops->needed.tasks, hash_word(id), task);
+}
+
+/* ---- chains ---- */
+
+static int needed_by_unfinished(const struct dtss_node *n, const struct needed_task *task)
+{
+	for (const struct needed_edge *edge = task->edges; edge != NULL; edge = edge->next)
+		if (retry_unfinished(n->sched, (dtss_task_id){ edge->dependent }))
+			return 1;
+	return 0;
+}
+
+/* Returns the same as node_chains_walk(). */
+static int needed_walk_chains(struct dtss_node *n, struct dtss_time now)
+{
+	const struct node_needed *d = &n->ops->needed;
+	void *item;
+
+	if (node_chains_are_due(n, now)) {
+		node_chains_begin(n, now, d->edges);
+		for (size_t cursor = 0; map_next(&d->tasks, &cursor, &item);) {
+			const struct needed_task *task = item;
+
+			if (needed_by_unfinished(n, task))
+				node_chains_add(n, task->id);
+		}
+	}
+	return node_chains_walk(n, now);
+}
+
+/* A removal waits for a walk only once, so that a stream of new dependents cannot stop retention. */
+int node_needed_has_chains(struct dtss_node *n, struct dtss_time now, struct node_expiry *expiry)
+{
+	if ((expiry->has_awaited_chains && node_chains_are_known(n)) || needed_walk_chains(n, now) == 1)
+		return 1;
+	expiry->has_awaited_chains = 1;
+	n->ops->needed.awaits_chains = 1;
+	return 0;
 }
 
 /* ---- the scan ---- */
@@ -216,7 +256,7 @@ static void needed_ask(struct dtss_node *n)
 	node_list_begin(n, r, &request);
 }
 
-int node_needed(struct dtss_node *n)
+int node_needed(struct dtss_node *n, struct dtss_time now)
 {
 	struct node_needed *d = &n->ops->needed;
 	struct node_request *r;
@@ -238,6 +278,15 @@ int node_needed(struct dtss_node *n)
 	}
 	if (d->state == NEEDED_SCANNING)
 		needed_ask(n);
+	if (d->state == NEEDED_KNOWN && d->awaits_chains) {
+		const int rc = needed_walk_chains(n, now);
+
+		if (rc == 0)
+			return 0;
+		d->awaits_chains = 0;
+		if (rc < 0)
+			needed_fail(n, rc);
+	}
 	while (d->state == NEEDED_KNOWN && (r = d->waiting.head) != NULL) {
 		node_queue_remove(r);
 		node_lookup(n, r);

@@ -6,6 +6,7 @@
 #include "base/map.h"
 #include "node/kernel/keep.h"
 #include "node/kernel/queue.h"
+#include "node/ops/remove/chain.h"
 
 struct dtss_node;
 struct node_found;
@@ -28,6 +29,8 @@ struct node_needed {
 	struct node_queue waiting;       /* Removals that wait for the scan. */
 	size_t expiring;                 /* Pending removals that retention has requested. */
 	int kept;                        /* 1: one of them was refused. */
+	int awaits_chains;               /* 1: one of the waiting removals needs the chains too. */
+	struct node_chains chains;
 };
 
 /* Why a task is selected for removal. Each reason overrides more protections than the one before it. */
@@ -45,10 +48,13 @@ struct node_expiry {
 	int is_kept;        /* 1: the task's array, group or run has kept it. */
 	uint8_t is_index;   /* 1: the task is an index of an array. */
 	uint8_t passes_run; /* 1: no run keeps the task. */
+	uint8_t has_awaited_chains;
 };
 
 /* needed.c */
-int node_needed(struct dtss_node *n); /* Continues the scan. Returns 1 if it did something. */
+int node_needed(struct dtss_node *n, struct dtss_time now); /* Continues the scan. Returns 1 if it did something. */
+/* Returns 1 if node_chains_have() can decide about this removal. Otherwise it must join the waiting ones. The scan must be done. */
+int node_needed_has_chains(struct dtss_node *n, struct dtss_time now, struct node_expiry *expiry);
 void node_needed_answered(struct dtss_node *n, struct node_request *r); /* r is an internal request. */
 void node_needed_forget(struct dtss_node *n);
 /* Notes the dependencies of a new task. siblings: the IDs of all tasks in its submission, or NULL. */

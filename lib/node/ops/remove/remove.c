@@ -14,6 +14,8 @@
  * Retention also treats an array, its retries and their indices as one result. They all stay until the latest retry has ended,
  * and age from then on. A retry repeats only the unsuccessful indices, so the others stay as long as their array does.
  *
+ * Retention keeps the indirect dependencies of an unfinished task too, so that a chain stays whole until it ends; see chain.h.
+ *
  * Readers reach a job's outcome from its first try, so retention keeps a succeeded retry for as long as the try that it replaced.
  * A user may remove it, unless the result of an earlier try would then take its place. A run reports that loss itself.
  */
@@ -84,6 +86,28 @@ static int removal_group_keeps(const struct dtss_node *n, struct dtss_time now, 
 	if (group.is_awaited || group.closed || !group.is_busy)
 		return group.is_awaited || group.is_busy;
 	return removal_group_may_keep(n, now, r);
+}
+
+static int removal_spares_chains(const struct node_request *r)
+{
+	return OP_REMOVE(r).expiry != NULL && OP_REMOVE(r).expiry->reason != EXPIRY_OVERFLOW;
+}
+
+static int removal_chain_keeps(const struct dtss_node *n, const struct node_request *r)
+{
+	const struct node_removal *m = OP_REMOVE(r).removal;
+
+	for (size_t i = 0; removal_spares_chains(r) && i < m->name_count; i++)
+		if (node_chains_have(n, m->names[i]))
+			return 1;
+	return 0;
+}
+
+static int removal_knows_dependents(struct dtss_node *n, struct dtss_time now, const struct node_request *r)
+{
+	if (n->ops->needed.state != NEEDED_KNOWN)
+		return 0;
+	return !removal_spares_chains(r) || node_needed_has_chains(n, now, OP_REMOVE(r).expiry);
 }
 
 static int removal_is_pruning(const struct node_request *r)
@@ -208,12 +232,12 @@ static void removal_check(struct dtss_node *n, struct dtss_time now, struct node
 	r->task = m->id;
 	r->retried = m->retried;
 	m->id.v = 0; /* The next task that is found starts the removal again. */
-	if (n->ops->needed.state != NEEDED_KNOWN) {
+	if (!removal_knows_dependents(n, now, r)) {
 		node_queue_push(&n->ops->needed.waiting, r);
 		n->dirty = 1;
 	} else if (node_retried(n, r, r->task) || (m->array.v != 0 && node_retried(n, r, m->array))) {
 		node_lookup(n, r);
-	} else if (removal_group_keeps(n, now, r)) {
+	} else if (removal_group_keeps(n, now, r) || removal_chain_keeps(n, r)) {
 		node_remove_decline(n, r, 1);
 	} else {
 		rc = r->keep.failed ? DTSS_E_NOMEM : removal_apply(n, now, r);

@@ -346,6 +346,71 @@ static void ask(uint32_t type, dtss_task_id id)
 	rig_pass(&r, 1000);
 }
 
+/* Submits a task that depends on another, unless that has the ID 0. It succeeds if it is not held. */
+static dtss_task_id chained(dtss_task_id dependency, uint32_t flags)
+{
+	const struct dtss_after after = { .task = dependency };
+	struct dtss_task_spec spec = rig_spec("link");
+	dtss_task_id id;
+
+	spec.after = &after;
+	spec.after_count = dependency.v != 0;
+	spec.flags = flags;
+	id = rig_local_submit(&r, &spec);
+	if (flags & DTSS_SPEC_HELD)
+		return id;
+	r.slots = 1;
+	rig_heartbeat(&r);
+	ck_assert_uint_eq(r.assign.task.v, id.v);
+	r.slots = 0;
+	rig_reports(&r, id, r.assign.fence, DTSS_REPORT_ENDED, 0);
+	rig_heartbeat(&r);
+	return id;
+}
+
+/* S33, under an age limit and under a count limit. In the last two cases, the chain grows after retention has begun. */
+START_TEST(a_chain_is_kept_until_its_last_task_has_finished)
+{
+	const struct dtss_retention_rule rule = { .age_ms = _i % 2 ? 0 : HOUR, .count_max = _i % 2 };
+	dtss_task_id first, second, last, unrelated;
+
+	if (_i >= 2) {
+		keep(&rule, 1);
+		(void)rig_history(&r, "early", 0);
+		(void)rig_history(&r, "early", 0);
+		rig_pass(&r, 2 * HOUR);
+	}
+	first = chained((dtss_task_id){ 0 }, 0);
+	second = chained(first, 0);
+	last = chained(chained(second, 0), DTSS_SPEC_HELD);
+	unrelated = rig_history(&r, "unrelated", 0);
+	(void)rig_history(&r, "newest", 0);
+	keep(&rule, 1);
+	rig_pass(&r, 2 * HOUR);
+	ck_assert(there(first) && there(second) && !there(unrelated));
+	ask(DTSS_REQUEST_CANCEL, last);
+	rig_pass(&r, 5 * MINUTE);
+	ck_assert(!there(first) && !there(second));
+}
+END_TEST
+
+START_TEST(an_endless_chain_is_kept_to_a_limited_depth)
+{
+	const struct dtss_retention_rule rule = { .age_ms = 1 };
+	dtss_task_id ids[CHAIN_DEPTH_MAX + 2] = { { 0 } };
+
+	for (size_t i = 1; i < CHAIN_DEPTH_MAX + 2; i++)
+		ids[i] = chained(ids[i - 1], 0);
+	(void)chained(ids[CHAIN_DEPTH_MAX + 1], DTSS_SPEC_HELD);
+	keep(&rule, 1);
+	for (int i = 0; i < 3000; i++) { /* The walk takes more steps than rig_pass() allows at one instant. */
+		r.ms += 100;
+		ck_assert_int_eq(dtss_node_step(r.node, rig_now(&r)), 0);
+	}
+	ck_assert(!there(ids[1]) && there(ids[2]));
+}
+END_TEST
+
 /* S33. The second case retries an array, whose new index has no link to the old one. */
 START_TEST(a_succeeded_retry_stays_as_long_as_the_try_before_it)
 {
@@ -555,6 +620,8 @@ Suite *suite_unit_node_retention(void)
 	tcase_add_checked_fixture(t, node_setup, node_teardown);
 	tcase_add_test(t, everything_is_kept_until_somebody_says_so);
 	tcase_add_test(t, old_tasks_go);
+	tcase_add_loop_test(t, a_chain_is_kept_until_its_last_task_has_finished, 0, 4);
+	tcase_add_test(t, an_endless_chain_is_kept_to_a_limited_depth);
 	tcase_add_loop_test(t, indices_age_from_the_end_of_their_array, 0, 2);
 	tcase_add_test(t, an_unfinished_array_is_exempt_from_limits_and_displaces_no_task);
 	tcase_add_loop_test(t, an_unsuccessful_array_keeps_its_succeeded_indices, 0, 2);
