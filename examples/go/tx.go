@@ -20,6 +20,7 @@ const acceptedPoll = 20 * time.Millisecond
 type Ref string
 
 // A RejectedError reports that the scheduler rejected a task after its transaction had committed.
+// A failed task with the same name and payload shows the reason in lists too.
 type RejectedError struct {
 	Ref    Ref
 	Reason string
@@ -252,8 +253,8 @@ func (j *Jobs) outcome(ctx context.Context, db rowQuery, ref Ref) (uint64, error
 	var found, uncommitted bool
 	var id sql.NullInt64
 	var reason sql.NullString
-	query := "SELECT count(*) > 0, pg_current_xact_id_if_assigned() IS NOT NULL, max(task_id), max(error) FROM " +
-		j.schema() + ".submissions WHERE ref = $1::text::uuid"
+	query := "SELECT count(*) > 0, pg_current_xact_id_if_assigned() IS NOT NULL, max(task_id), " +
+		"max(error) FILTER (WHERE processed_at IS NOT NULL) FROM " + j.schema() + ".submissions WHERE ref = $1::text::uuid"
 	err := db(ctx, query, []any{string(ref)}, &found, &uncommitted, &id, &reason)
 	switch {
 	case err != nil && ctx.Err() != nil:

@@ -6,6 +6,7 @@
 #include "base/units.h"
 #include "codec/outcome.h"
 #include "codec/request.h"
+#include "codec/task/rejection.h"
 #include "node/worker/tune.h"
 #include "runtime/impl.h"
 
@@ -279,6 +280,10 @@ void hub_task_of(struct hub *h, const struct dtss_task_view *view, size_t index,
 		task->control = dtss_outcome_control(outcome, NULL);
 		snprintf(task->detail, sizeof task->detail, "%s", message != NULL ? message : "");
 	}
+	for (size_t i = 0; view->attempt_count == 0 && view->state == DTSS_TASK_FAILED && i < view->spec->label_count;
+	     i++)
+		if (strcmp(view->spec->labels[i].name, SPEC_LABEL_REFUSED) == 0)
+			snprintf(task->detail, sizeof task->detail, "%s", view->spec->labels[i].value);
 	(void)dtss_node_answer_links(h->node, index, &links); /* If that fails, the task has none. */
 	task->reason = dtss_task_reason(view, &links);
 	task->has_warnings = dtss_task_warnings(view, &links, &first, 1);

@@ -111,10 +111,13 @@ const char *task_words(const json_t *task)
 void task_remark(const json_t *task, char *buf, size_t cap)
 {
 	const char *mark = task_text(json_object_get(task, "labels"), DTSS_LABEL_MARKED);
+	const char *rejection = task_text(json_object_get(task, "labels"), "dtss:refused");
 	const uint32_t reason = task_reason(task);
 
 	if (reason == DTSS_REASON_MARKED || reason == DTSS_REASON_DROPPED)
 		snprintf(buf, cap, "%s%s%s", dtss_reason_text(reason), mark[0] ? ": " : "", mark);
+	else if (reason == DTSS_REASON_START_FAILED && rejection[0])
+		snprintf(buf, cap, "%s", rejection);
 	else if (reason == DTSS_REASON_INVALID_ITEMS)
 		snprintf(buf, cap, "the source's result is not a valid list of at most %d items; see dtss why %lld",
 			 DTSS_ITEMS_MAX, (long long)task_number(task, "id"));

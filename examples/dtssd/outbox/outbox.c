@@ -17,7 +17,7 @@
 #include "dtssd/outbox/outbox_table.h"
 
 #define OUTBOX_MS 50 /* between two looks at the tables */
-#define JULIAN_1970 2440587.5
+#define SWEEP_PAGE_COST_MIN 100
 #define DELAY_TOLERANCE_S 60
 #define OUTBOX_START_NS UINT64_C(300000000) /* A start spends so long on waiting rows; the thread does the rest. */
 
@@ -27,6 +27,7 @@ struct outbox {
 	struct outbox_table table;
 	char stalled[PROBLEM_SENTENCE_MAX]; /* why rows are left waiting, or "" */
 	uint64_t logged_held;               /* the number of held rows that the log last showed */
+	int64_t sweep_credit;               /* Each accepted row lets the sweep list one task. */
 	struct outbox_status status;        /* a copy for the main thread */
 	char client[32];                    /* under which the store keeps its receipt */
 	char path[];
@@ -97,7 +98,7 @@ static int submit_with_known_delay(struct outboxes *o, const struct outbox *box,
 {
 	struct dtss_request get = { .size = sizeof get, .type = DTSS_REQUEST_GET, .u.task = answer->u.submit.conflict };
 	struct dtss_task_spec *spec = &o->batch.specs[0];
-	double delay_s = (double)spec->not_before_ns / 1e9 - (o->batch.names[0].created - JULIAN_1970) * 86400;
+	double delay_s = (double)spec->not_before_ns / 1e9 - (o->batch.names[0].created - OUTBOX_JULIAN_1970) * 86400;
 	int rc = ask(o, &get, answer);
 
 	if (rc != 0 && rc != DTSS_E_NOT_FOUND)
@@ -124,6 +125,72 @@ static void stall(struct outbox *box, const struct outbox_batch *batch)
 		log_line(LOG_WARNING, "outbox %s: %s", box->path, box->stalled);
 }
 
+/*
+ * The ledger keeps the ID of a task for as long as the task exists. A sweep lists the tasks to find the removed ones, at the pace
+ * at which rows arrive, so the ledger stays proportional to the store. After a failure it continues with the next rows.
+ */
+static void sweep_ledger(struct outboxes *o, struct outbox *box, size_t accepted)
+{
+	struct dtss_request list = { .size = sizeof list, .type = DTSS_REQUEST_LIST, .cell_flags = DTSS_CELLS_HERE };
+	struct outbox_sweep sweep;
+	struct dtss_answer page;
+
+	if (box->table.keep_from <= 0)
+		return;
+	list.u.list.states = ((1U << DTSS_TASK_STATES) - 1) & ~(1U << DTSS_TASK_NEW);
+	list.u.list.limit = DTSS_LIST_MAX;
+	box->sweep_credit += (int64_t)accepted;
+	while (box->sweep_credit > 0 && outbox_table_sweep(&box->table, &sweep) == 0) {
+		list.u.list.after = sweep.after;
+		if (ask(o, &list, &page) != 0 || outbox_table_forget(&box->table, &sweep, &page) != 0)
+			return;
+		if (sweep.after >= sweep.until)
+			box->sweep_credit = -DTSS_LIST_MAX;
+		else if (page.u.list.count > SWEEP_PAGE_COST_MIN)
+			box->sweep_credit -= (int64_t)page.u.list.count;
+		else
+			box->sweep_credit -= SWEEP_PAGE_COST_MIN;
+	}
+}
+
+static int accept_rows(struct outboxes *o, struct outbox *box, const dtss_task_id *ids, size_t count)
+{
+	const int rc = outbox_table_accept(&box->table, &o->batch, ids, count);
+
+	o->batch.last &= count >= o->batch.count;
+	if (rc == 0)
+		sweep_ledger(o, box, count);
+	return rc;
+}
+
+/* Rejects the first row of the batch. While the store has no room for the stand-in, the outbox waits. */
+static int reject_row(struct outboxes *o, struct outbox *box)
+{
+	struct dtss_answer answer;
+	int rc = outbox_table_condemn(&box->table, &o->batch);
+
+	if (rc != 0)
+		return rc;
+	do
+		rc = submit(o, box, 1, &answer);
+	while ((refused_for_good(rc) || rc == DTSS_E_FULL) && outbox_rejection_displace(&o->batch.specs[0]));
+	if (rc == DTSS_E_FULL)
+		snprintf(box->stalled, sizeof box->stalled,
+			 "the outbox rows are waiting because the store has no room to report a rejected row");
+	if (rc != 0 && !refused_for_good(rc))
+		return rc;
+	if (rc != 0)
+		log_line(LOG_ERROR, "outbox %s: cannot create a failed task for a rejected row: %s", box->path,
+			 dtss_strerror(rc));
+	return outbox_table_reject(&box->table, &o->batch);
+}
+
+/* A row that comes again, as after a restore, has less time left than the task that it became. */
+static int conflicts_with_itself(const struct outbox_batch *batch)
+{
+	return batch->specs[0].key == batch->rows[0].key && batch->specs[0].start_deadline_ms != 0;
+}
+
 /* A submit is all or nothing, so a refused batch is halved until it fits or its first row is to blame. */
 static int take_batch(struct outboxes *o, struct outbox *box)
 {
@@ -141,9 +208,10 @@ static int take_batch(struct outboxes *o, struct outbox *box)
 		rc = submit_with_known_delay(o, box, &answer);
 	if (rc == 0) {
 		outbox_log_warnings(o->node, &answer);
-		o->batch.last &= answer.u.submit.count >= o->batch.count;
-		return outbox_table_accept(&box->table, &o->batch, answer.u.submit.ids, answer.u.submit.count);
+		return accept_rows(o, box, answer.u.submit.ids, answer.u.submit.count);
 	}
+	if (rc == DTSS_E_CONFLICT && conflicts_with_itself(&o->batch))
+		return accept_rows(o, box, &answer.u.submit.conflict, 1);
 	o->batch.last = 0;
 	if (rc == DTSS_E_CONFLICT)
 		problem_set(&o->batch.problem, rc,
@@ -190,11 +258,13 @@ static int advance(struct outboxes *o, struct outbox *box)
 	if (rc == 0 && o->batch.count > 0)
 		rc = take_batch(o, box);
 	if (refused_for_good(rc))
-		rc = outbox_table_reject(table, &o->batch);
+		rc = reject_row(o, box);
 	if (rc != 0)
 		return 0;
 	outbox_file_recovered(&table->file);
 	if (!o->batch.last)
+		return 1;
+	if (table->account.number == 0) /* A sweep has changed the account, and the next read loads it. */
 		return 1;
 	if (table->account.decision != OUTBOX_UNDECIDED)
 		return outbox_table_settle_held(table) == 0;

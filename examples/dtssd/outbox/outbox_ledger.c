@@ -5,14 +5,15 @@
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
+#include <dtss.h>
 #include "dtssd/base/file_owner.h"
 
 #define LOCKED_MS 100
 #define REQUEST_LOCKED_MS 5000 /* A request that writes may have to wait for a commit of the outbox thread. */
 
 /*
- * The next submit replaces the store's receipt, so every commit must survive a power cut. A restore creates the same tables in
- * the library's sqlite_outbox.c.
+ * The next submit replaces the store's receipt, so every commit must survive a power cut. A restore creates the first three tables
+ * in the library's sqlite_outbox.c.
  */
 static const char schema[] =
 	"PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; BEGIN IMMEDIATE;"
@@ -23,6 +24,11 @@ static const char schema[] =
 	"created REAL NOT NULL, task_id INTEGER, error TEXT, task TEXT, payload BLOB, UNIQUE(ref, id));"
 	"CREATE TABLE IF NOT EXISTS holds(outbox INTEGER PRIMARY KEY, held_before REAL NOT NULL, "
 	"decision INTEGER NOT NULL DEFAULT 0);"
+	"CREATE TABLE IF NOT EXISTS verdicts(outbox INTEGER PRIMARY KEY, id INTEGER NOT NULL, ref TEXT NOT NULL, "
+	"reason TEXT NOT NULL);"
+	"CREATE TABLE IF NOT EXISTS sweeps(outbox INTEGER PRIMARY KEY, after_task INTEGER NOT NULL, "
+	"until_task INTEGER NOT NULL);"
+	"CREATE INDEX IF NOT EXISTS entries_by_task ON entries(outbox, task_id, id);"
 	"CREATE INDEX IF NOT EXISTS entries_by_outbox ON entries(outbox, id); COMMIT";
 
 /* Runs and frees a statement from sqlite3_mprintf(). */
@@ -77,8 +83,10 @@ static int add_account(struct outbox_ledger *ledger, const char *path)
 
 int outbox_ledger_load(struct outbox_ledger *ledger, const char *path, struct outbox_account *ret_account)
 {
-	static const char sql[] = "SELECT number, position, forgotten_id, forgotten_created, held_before, decision "
-				  "FROM outboxes LEFT JOIN holds ON outbox = number WHERE path = ?";
+	static const char sql[] = "SELECT number, position, forgotten_id, forgotten_created, held_before, decision, "
+				  "id, ifnull(ref, ''), ifnull(reason, '') FROM outboxes "
+				  "LEFT JOIN holds ON holds.outbox = number "
+				  "LEFT JOIN verdicts ON verdicts.outbox = number WHERE path = ?";
 	sqlite3_stmt *select;
 	int found;
 
@@ -87,7 +95,7 @@ int outbox_ledger_load(struct outbox_ledger *ledger, const char *path, struct ou
 		return -1;
 	sqlite3_bind_text(select, 1, path, -1, SQLITE_STATIC);
 	found = sqlite3_step(select) == SQLITE_ROW;
-	if (found)
+	if (found) {
 		*ret_account = (struct outbox_account){
 			.number = sqlite3_column_int64(select, 0),
 			.position = sqlite3_column_int64(select, 1),
@@ -95,7 +103,11 @@ int outbox_ledger_load(struct outbox_ledger *ledger, const char *path, struct ou
 			.forgotten_created = sqlite3_column_double(select, 3),
 			.held_before = sqlite3_column_double(select, 4),
 			.decision = (enum outbox_decision)sqlite3_column_int(select, 5),
+			.condemned.id = sqlite3_column_int64(select, 6),
 		};
+		(void)snprintf(ret_account->condemned.ref, OUTBOX_REF_CAP, "%s", sqlite3_column_text(select, 7));
+		(void)snprintf(ret_account->verdict, sizeof ret_account->verdict, "%s", sqlite3_column_text(select, 8));
+	}
 	sqlite3_finalize(select);
 	return found ? 0 : -1;
 }
@@ -159,20 +171,8 @@ static int add_entry(struct outbox_ledger *ledger, const struct outbox_account *
 	return rc == SQLITE_DONE ? 0 : -1;
 }
 
-/* Safe to delete: keep_from is at most the table's oldest row, so these rows are gone and cannot be submitted again. */
-static int forget(struct outbox_ledger *ledger, int64_t number, int64_t keep_from)
-{
-	return run(ledger,
-		   sqlite3_mprintf(
-			   "UPDATE outboxes SET (forgotten_id, forgotten_created) = (SELECT "
-			   "max(forgotten_id, ifnull(max(id), 0)), max(forgotten_created, ifnull(max(created), 0)) "
-			   "FROM entries WHERE outbox = number AND id < %lld) WHERE number = %lld;"
-			   "DELETE FROM entries WHERE id < %lld AND outbox = %lld",
-			   (long long)keep_from, (long long)number, (long long)keep_from, (long long)number));
-}
-
-int outbox_ledger_accept(struct outbox_ledger *ledger, struct outbox_account *account,
-			 const struct outbox_row_name *rows, const dtss_task_id *ids, size_t count, int64_t keep_from)
+int outbox_ledger_accept(struct outbox_ledger *ledger, const struct outbox_account *account,
+			 const struct outbox_row_name *rows, const dtss_task_id *ids, size_t count)
 {
 	int rc = run(ledger, sqlite3_mprintf("BEGIN IMMEDIATE"));
 
@@ -180,12 +180,97 @@ int outbox_ledger_accept(struct outbox_ledger *ledger, struct outbox_account *ac
 		sqlite3_bind_int64(ledger->add, 5, (int64_t)ids[i].v);
 		rc = add_entry(ledger, account, &rows[i]);
 	}
-	if (rc == 0 && keep_from > 0)
-		rc = forget(ledger, account->number, keep_from);
+	return rc == 0 ? run(ledger, sqlite3_mprintf("COMMIT")) : rc;
+}
+
+/* Safe to delete: the caller has recorded the row's outcome. */
+int outbox_ledger_set_verdict(struct outbox_ledger *ledger, struct outbox_account *account,
+			      const struct outbox_row_name *row, const char *reason)
+{
+	const long long number = account->number;
+	char *sql = row ? sqlite3_mprintf("REPLACE INTO verdicts VALUES (%lld, %lld, %Q, %Q)", number,
+					  (long long)row->id, row->ref, reason) :
+			  sqlite3_mprintf("DELETE FROM verdicts WHERE outbox = %lld", number);
+
+	if (run(ledger, sql) != 0)
+		return -1;
+	account->condemned = row ? *row : (struct outbox_row_name){ .id = 0 };
+	(void)snprintf(account->verdict, sizeof account->verdict, "%s", row ? reason : "");
+	return 0;
+}
+
+/*
+ * Task IDs grow with row IDs, except where a key has matched an older task. A new sweep therefore ends at the highest one among
+ * the last rows before keep_from. It skips the IDs that no entry has.
+ */
+int outbox_ledger_sweep(struct outbox_ledger *ledger, const struct outbox_account *account, int64_t keep_from,
+			struct outbox_sweep *ret_sweep)
+{
+	static const char sql[] =
+		"WITH sweep(after_task, until_task) AS ("
+		"SELECT after_task, until_task FROM sweeps WHERE outbox = ?1 AND after_task < until_task UNION ALL "
+		"SELECT 0, ifnull(max(task_id), 0) FROM (SELECT task_id FROM entries INDEXED BY entries_by_outbox "
+		"WHERE outbox = ?1 AND id < ?2 ORDER BY id DESC LIMIT 1000) LIMIT 1) "
+		"SELECT min(until_task, ifnull((SELECT min(task_id) - 1 FROM entries "
+		"WHERE outbox = ?1 AND task_id > after_task), until_task)), until_task FROM sweep";
+	sqlite3_stmt *select;
+	int found;
+
+	if (sqlite3_prepare_v2(ledger->db, sql, -1, &select, NULL) != SQLITE_OK)
+		return -1;
+	sqlite3_bind_int64(select, 1, account->number);
+	sqlite3_bind_int64(select, 2, keep_from);
+	found = sqlite3_step(select) == SQLITE_ROW;
+	ret_sweep->after = (uint64_t)sqlite3_column_int64(select, 0);
+	ret_sweep->until = (uint64_t)sqlite3_column_int64(select, 1);
+	sqlite3_finalize(select);
+	return found ? 0 : -1;
+}
+
+/* Safe to delete: keep_from is at most the table's oldest row, so these rows are gone and cannot be submitted again. */
+static int forget(struct outbox_ledger *ledger, long long number, long long keep_from, const char *condition)
+{
+	return run(ledger,
+		   sqlite3_mprintf(
+			   "UPDATE outboxes SET (forgotten_id, forgotten_created) = (SELECT "
+			   "max(forgotten_id, ifnull(max(id), 0)), max(forgotten_created, ifnull(max(created), 0)) "
+			   "FROM entries INDEXED BY entries_by_task WHERE outbox = %lld AND id < %lld AND %s) "
+			   "WHERE number = %lld;"
+			   "DELETE FROM entries INDEXED BY entries_by_task WHERE outbox = %lld AND id < %lld AND %s",
+			   number, keep_from, condition, number, number, keep_from, condition));
+}
+
+/* Returns an SQL condition for the task IDs in the range that the page lacks, or NULL. The caller frees it. */
+static char *missing_from(const struct dtss_answer *page, uint64_t after, uint64_t last)
+{
+	sqlite3_str *sql = sqlite3_str_new(NULL);
+
+	sqlite3_str_appendf(sql, "task_id > %lld AND task_id <= %lld AND task_id NOT IN (0", (long long)after,
+			    (long long)last);
+	for (size_t i = 0; i < page->u.list.count; i++)
+		sqlite3_str_appendf(sql, ",%lld", (long long)page->u.list.tasks[i]->id.v);
+	sqlite3_str_appendall(sql, ")");
+	return sqlite3_str_finish(sql);
+}
+
+int outbox_ledger_forget(struct outbox_ledger *ledger, struct outbox_account *account, int64_t keep_from,
+			 struct outbox_sweep *sweep, const struct dtss_answer *page)
+{
+	const long long number = account->number;
+	const uint64_t next = page->u.list.next, last = next != 0 && next < sweep->until ? next : sweep->until;
+	char *missing = missing_from(page, sweep->after, last);
+	int rc = missing ? run(ledger, sqlite3_mprintf("BEGIN IMMEDIATE")) : -1;
+
 	if (rc == 0)
-		rc = run(ledger, sqlite3_mprintf("COMMIT"));
-	if (keep_from > 0)
-		account->number = 0; /* Its limits may have moved, so it must be loaded again. */
+		rc = forget(ledger, number, keep_from, missing);
+	if (rc == 0)
+		rc = forget(ledger, number, keep_from, "task_id IS NULL");
+	if (rc == 0)
+		rc = run(ledger, sqlite3_mprintf("REPLACE INTO sweeps VALUES (%lld, %lld, %lld); COMMIT", number,
+						 (long long)last, (long long)sweep->until));
+	sqlite3_free(missing);
+	sweep->after = last;
+	account->number = 0; /* Its limits may have moved, so it must be loaded again. */
 	return rc;
 }
 

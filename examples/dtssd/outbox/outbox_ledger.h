@@ -5,13 +5,14 @@
 #include <stdint.h>
 #include "common/problem.h"
 
+struct dtss_answer;
 struct sqlite3_value;
 
 #define OUTBOX_REF_CAP 33       /* for the first 16 bytes of a row's ref in hexadecimal */
-#define OUTBOX_ROWS_KEPT 100000 /* The task ID of a row is available until this many more rows were added. */
+#define OUTBOX_ROWS_KEPT 100000 /* The outcome of a row is kept for this many more rows, and while its task exists. */
 
 /*
- * The ledger is the scheduler's own SQLite file FILE.outboxes.db. It stores the result of each read-only outbox row.
+ * The ledger is the scheduler's own SQLite file FILE.outboxes.db. It stores the outcome of each row.
  * A row is identified by its random ref, because an application that restores a backup reuses row IDs.
  *
  * The functions that take a ledger return 0, or -1 with the error in ledger->db.
@@ -25,6 +26,12 @@ struct outbox_ledger {
 /* The operator's order for the held rows of an outbox. The values are stored. */
 enum outbox_decision { OUTBOX_UNDECIDED = 0, OUTBOX_ACCEPT = 1, OUTBOX_DROP = 2 };
 
+struct outbox_row_name {
+	int64_t id;
+	double created;
+	char ref[OUTBOX_REF_CAP];
+};
+
 /* The ledger's record of one outbox. */
 struct outbox_account {
 	int64_t number;   /* 0 until it is loaded */
@@ -35,12 +42,15 @@ struct outbox_account {
 	/* Rows that were created before this time are held, because another store may have processed them. 0: none are. */
 	double held_before;
 	enum outbox_decision decision; /* that has yet to be carried out */
+	/* The row that is being rejected, without its creation time; see outbox_rejection.h. Its ID is 0 if there is none. */
+	struct outbox_row_name condemned;
+	char verdict[PROBLEM_SENTENCE_MAX];
 };
 
-struct outbox_row_name {
-	int64_t id;
-	double created;
-	char ref[OUTBOX_REF_CAP];
+/* A sweep looks for the entries of removed tasks, among the task IDs above after and up to until. */
+struct outbox_sweep {
+	uint64_t after;
+	uint64_t until;
 };
 
 struct outbox_outcome {
@@ -57,9 +67,21 @@ int outbox_ledger_has(struct outbox_ledger *ledger, const struct outbox_account 
 		      const struct outbox_row_name *row);
 /* Returns 1 if a row with this ref has been processed. Its task ID is 0 if it was rejected. */
 int outbox_ledger_task(struct outbox_ledger *ledger, const char *ref, uint64_t *ret_task);
-/* Records the rows' task IDs, and deletes the entries of rows with IDs below keep_from. */
-int outbox_ledger_accept(struct outbox_ledger *ledger, struct outbox_account *account,
-			 const struct outbox_row_name *rows, const dtss_task_id *ids, size_t count, int64_t keep_from);
+/* Records the rows' task IDs. */
+int outbox_ledger_accept(struct outbox_ledger *ledger, const struct outbox_account *account,
+			 const struct outbox_row_name *rows, const dtss_task_id *ids, size_t count);
+/* Records why a row is about to be rejected. With a NULL row and reason, it records that the rejection is complete. */
+int outbox_ledger_set_verdict(struct outbox_ledger *ledger, struct outbox_account *account,
+			      const struct outbox_row_name *row, const char *reason);
+/* Returns the rest of the current sweep, or else a new one for the rows with IDs below keep_from. It may be empty. */
+int outbox_ledger_sweep(struct outbox_ledger *ledger, const struct outbox_account *account, int64_t keep_from,
+			struct outbox_sweep *ret_sweep);
+/*
+ * Advances the sweep by a page of the tasks after sweep->after. Of the rows with IDs below keep_from, it deletes the entries of
+ * those that were rejected, and of those whose task is missing from the page.
+ */
+int outbox_ledger_forget(struct outbox_ledger *ledger, struct outbox_account *account, int64_t keep_from,
+			 struct outbox_sweep *sweep, const struct dtss_answer *page);
 /* The entry keeps the row's contents, because the application will delete the row. */
 int outbox_ledger_reject(struct outbox_ledger *ledger, const struct outbox_account *account,
 			 const struct outbox_row_name *row, const char *reason, const struct sqlite3_value *task,

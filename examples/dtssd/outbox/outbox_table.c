@@ -68,9 +68,24 @@ static int find_ref(void *ctx, const char *ref, uint64_t *ret_task)
 	return *ret_task != 0 ? 0 : DTSS_E_NOT_FOUND;
 }
 
+/* Only the rows of a read-only outbox have a creation time. */
+static uint64_t row_age_ms(const struct outbox_row_name *name)
+{
+	const double now_ms = (double)dtss_now().wall_ns / 1e6;
+	const double age_ms = now_ms - (name->created - OUTBOX_JULIAN_1970) * 86400e3;
+
+	return name->created > OUTBOX_JULIAN_1970 && age_ms > 0 ? (uint64_t)age_ms : 0;
+}
+
+static int is_condemned(const struct outbox_account *account, const struct outbox_row_name *name)
+{
+	return account->verdict[0] && account->condemned.id == name->id &&
+	       strcmp(account->condemned.ref, name->ref) == 0;
+}
+
 /* Returns DTSS_E_AGAIN if the row has to wait for an earlier one. */
-static int row_read(struct outbox_row *row, const char *ref, sqlite3_stmt *select, struct lookup *lookup,
-		    struct dtss_task_spec *ret_spec)
+static int row_read(struct outbox_row *row, const struct outbox_row_name *name, sqlite3_stmt *select,
+		    struct lookup *lookup, struct dtss_task_spec *ret_spec)
 {
 	const char *text;
 	int rc;
@@ -80,12 +95,16 @@ static int row_read(struct outbox_row *row, const char *ref, sqlite3_stmt *selec
 	text = (const char *)sqlite3_column_text(select, COLUMN_TASK);
 	if (!text || !row->text || !row->payload)
 		return DTSS_E_NOMEM;
+	if (is_condemned(&lookup->table->account, name))
+		return problem_set(&row->task.reader.problem, DTSS_E_INVALID, "%s", lookup->table->account.verdict);
 	rc = outbox_task_read(&row->task, text, (size_t)sqlite3_column_bytes(select, COLUMN_TASK),
 			      sqlite3_value_type(row->payload) != SQLITE_NULL,
 			      &(struct outbox_refs){ find_ref, lookup }, ret_spec);
 	if (rc != 0)
 		return rc;
-	snprintf(row->key, sizeof row->key, "outbox-%s", ref);
+	if (ret_spec->start_deadline_ms != 0)
+		outbox_task_age(ret_spec, row_age_ms(name));
+	snprintf(row->key, sizeof row->key, "outbox-%s", name->ref);
 	if (!ret_spec->key && !(ret_spec->flags & DTSS_SPEC_UNIQUE)) /* The scheduler rejects the latter. */
 		ret_spec->key = row->key;
 	ret_spec->payload = sqlite3_value_blob(row->payload);
@@ -157,7 +176,7 @@ static int batch_add(struct outbox_table *table, struct outbox_batch *batch, sql
 	if (!done) {
 		struct lookup lookup = { table, name->id, batch->count > 0 || table->stall.skipped > 0, 0 };
 
-		rc = row_read(row, ref, select, &lookup, &batch->specs[batch->count]);
+		rc = row_read(row, name, select, &lookup, &batch->specs[batch->count]);
 		if (rc == 0 ? !outbox_stall_has(&table->stall, batch->specs[batch->count].queue) :
 			      rc != DTSS_E_AGAIN && batch->count == 0) {
 			batch->problem = row->task.reader.problem;
@@ -286,6 +305,25 @@ int outbox_table_prepare(struct outbox_table *table, const struct outbox_batch *
 	return outbox_ledger_set_position(table->ledger, &table->account, position) == 0 ? 0 : ledger_failed(table);
 }
 
+int outbox_table_condemn(struct outbox_table *table, struct outbox_batch *batch)
+{
+	struct outbox_row *row = &batch->rows[0];
+	struct outbox_rejection rejection = { .reason = batch->problem.sentence };
+
+	if (outbox_table_prepare(table, batch) != 0)
+		return DTSS_E_AGAIN;
+	if (!is_condemned(&table->account, &batch->names[0]) &&
+	    outbox_ledger_set_verdict(table->ledger, &table->account, &batch->names[0], rejection.reason) != 0)
+		return ledger_failed(table);
+	rejection.text = (const char *)sqlite3_value_text(row->text);
+	rejection.text_len = (size_t)sqlite3_value_bytes(row->text);
+	rejection.payload = sqlite3_value_blob(row->payload);
+	rejection.payload_len = (size_t)sqlite3_value_bytes(row->payload);
+	snprintf(row->key, sizeof row->key, "rejected-%s", batch->names[0].ref);
+	return rejection.text && outbox_rejection_spec(&row->task, &rejection, &batch->specs[0]) == 0 ? 0 :
+													DTSS_E_AGAIN;
+}
+
 /* The statement is given from sqlite3_mprintf(), and freed here. */
 static int table_run(struct outbox_table *table, char *sql)
 {
@@ -334,18 +372,34 @@ static int write_back(struct outbox_table *table, int64_t first, const dtss_task
 int outbox_table_accept(struct outbox_table *table, const struct outbox_batch *batch, const dtss_task_id *ids,
 			size_t count)
 {
-	int64_t first = batch->names[0].id, keep_from = first > OUTBOX_ROWS_KEPT ? first - OUTBOX_ROWS_KEPT : 0;
+	const int64_t first = batch->names[0].id;
+	const size_t present = count < batch->count ? count : batch->count; /* A restore may have removed rows. */
 
+	if (outbox_ledger_accept(table->ledger, &table->account, batch->names, ids, present) != 0)
+		return ledger_failed(table);
+	table->keep_from = first > OUTBOX_ROWS_KEPT ? first - OUTBOX_ROWS_KEPT : 0;
 	if (!table->read_only)
 		return write_back(table, first, ids, count);
-	if (keep_from > table->oldest) /* A row keeps its entry for as long as it is in the table. */
-		keep_from = table->oldest;
-	if (count > batch->count) /* The receipt can name rows that a restore has removed. */
-		count = batch->count;
-	if (outbox_ledger_accept(table->ledger, &table->account, batch->names, ids, count, keep_from) != 0)
-		return ledger_failed(table);
-	for (size_t i = 0; i < count; i++)
+	if (table->keep_from > table->oldest) /* A row keeps its entry for as long as it is in the table. */
+		table->keep_from = table->oldest;
+	for (size_t i = 0; i < present; i++)
 		pass_over(table, &batch->names[i], 0);
+	return 0;
+}
+
+int outbox_table_sweep(struct outbox_table *table, struct outbox_sweep *ret_sweep)
+{
+	if (load_account(table) != 0)
+		return DTSS_E_AGAIN;
+	if (outbox_ledger_sweep(table->ledger, &table->account, table->keep_from, ret_sweep) != 0)
+		return ledger_failed(table);
+	return 0;
+}
+
+int outbox_table_forget(struct outbox_table *table, struct outbox_sweep *sweep, const struct dtss_answer *page)
+{
+	if (outbox_ledger_forget(table->ledger, &table->account, table->keep_from, sweep, page) != 0)
+		return ledger_failed(table);
 	return 0;
 }
 
@@ -362,7 +416,8 @@ int outbox_table_reject(struct outbox_table *table, const struct outbox_batch *b
 	else if (outbox_ledger_reject(table->ledger, &table->account, &batch->names[0], reason, batch->rows[0].text,
 				      batch->rows[0].payload) != 0)
 		rc = ledger_failed(table);
-	if (rc == 0)
-		log_line(LOG_WARNING, "%s: row %lld of dtss_outbox was rejected: %s", table->file.path, id, reason);
-	return rc;
+	if (rc != 0)
+		return rc;
+	log_line(LOG_WARNING, "%s: row %lld of dtss_outbox was rejected: %s", table->file.path, id, reason);
+	return outbox_ledger_set_verdict(table->ledger, &table->account, NULL, NULL) == 0 ? 0 : ledger_failed(table);
 }

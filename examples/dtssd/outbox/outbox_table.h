@@ -4,12 +4,12 @@
 
 #include "dtssd/outbox/outbox_file.h"
 #include "dtssd/outbox/outbox_ledger.h"
+#include "dtssd/outbox/outbox_rejection.h"
 #include "dtssd/outbox/outbox_stall.h"
-#include "dtssd/outbox/outbox_task.h"
 
 /*
- * The table dtss_outbox in the SQLite file of one application. The outcome of a row is written to the row itself in a
- * write-back outbox, and to the ledger for a read-only outbox, which has no column task_id.
+ * The table dtss_outbox in the SQLite file of one application. The outcome of a row is written to the ledger. A write-back
+ * outbox gets it in the row too; a read-only outbox has no column task_id.
  */
 #define OUTBOX_WAITS "task_id IS NULL AND error IS NULL"
 #define OUTBOX_CREATE                                                                                                  \
@@ -21,6 +21,7 @@
 #define OUTBOX_READ_ONLY_SQL OUTBOX_CREATE "created REAL NOT NULL DEFAULT (julianday('now')));"
 #define OUTBOX_REF_SQL "substr(lower(hex(ref)), 1, 32)"
 #define OUTBOX_BATCH_ROWS 1000
+#define OUTBOX_JULIAN_1970 2440587.5
 
 /* The held rows that have been read so far; see held_before in struct outbox_account. */
 struct outbox_held {
@@ -36,8 +37,9 @@ struct outbox_table {
 	struct outbox_stall stall;
 	int resumed; /* The pass that the last scheduler had begun was taken up. */
 	int read_only;
-	int64_t oldest; /* the lowest ID in the table */
-	int64_t from;   /* After it has skipped a row, the pass continues at this ID. */
+	int64_t oldest;    /* the lowest ID in the table */
+	int64_t keep_from; /* The ledger may forget the rows below this ID. 0: not known yet */
+	int64_t from;      /* After it has skipped a row, the pass continues at this ID. */
 	/* In a read-only outbox, this row and all rows before it are processed or held. Its ID is 0 if there is none. */
 	struct outbox_row_name processed;
 	struct outbox_held held;
@@ -65,12 +67,17 @@ struct outbox_batch {
  */
 int outbox_table_read(struct outbox_table *table, struct outbox_batch *ret_batch);
 void outbox_batch_clear(struct outbox_batch *batch);
-/* Call this before submitting a batch. It and the next two return 0 or DTSS_E_AGAIN. */
+/* Call this before submitting a batch. It and the following functions return 0 or DTSS_E_AGAIN. */
 int outbox_table_prepare(struct outbox_table *table, const struct outbox_batch *batch);
+/* Records the batch's problem as the verdict on its first row, and replaces that row's specification and key by a stand-in's. */
+int outbox_table_condemn(struct outbox_table *table, struct outbox_batch *batch);
 /* These record the outcome of the first rows of the batch. */
 int outbox_table_accept(struct outbox_table *table, const struct outbox_batch *batch, const dtss_task_id *ids,
 			size_t count);
 int outbox_table_reject(struct outbox_table *table, const struct outbox_batch *batch);
+/* These call outbox_ledger_sweep() and outbox_ledger_forget() for the table. */
+int outbox_table_sweep(struct outbox_table *table, struct outbox_sweep *ret_sweep);
+int outbox_table_forget(struct outbox_table *table, struct outbox_sweep *sweep, const struct dtss_answer *page);
 /* Starts a new pass at the oldest waiting row. The outcome of the last submit must have been recorded. */
 void outbox_table_rewind(struct outbox_table *table);
 /* Carries out the account's decision about the held rows, and starts a new pass, under the same condition. 0 or DTSS_E_AGAIN. */

@@ -11,7 +11,9 @@
 
 #define INPUTS_TAG "dtss:inputs"
 #define ROW_START "{\"$row\":"
-#define REFERENCE_GROWTH 3 /* {"$job":ID} is less than this many times as long as {"$row":N}. */
+#define DEADLINE_PRECISION 1000 /* A deadline is kept as it is if the row has waited for at most this fraction of it. */
+#define OVERDUE_DELAY_MS 60000  /* Without a delay, an idle worker would get the task within the shortest deadline. */
+#define REFERENCE_GROWTH 3      /* {"$job":ID} is less than this many times as long as {"$row":N}. */
 
 /* Moves the entries of "after_refs" to the end of "after". */
 static int resolve_refs(struct outbox_task *task, const struct outbox_refs *refs)
@@ -105,6 +107,24 @@ int outbox_task_read(struct outbox_task *task, const char *text, size_t len, int
 		ret_spec->argc = 0;
 	}
 	return rc;
+}
+
+void outbox_task_age(struct dtss_task_spec *spec, uint64_t age_ms)
+{
+	const int key_compares_deadline = spec->key && !(spec->flags & DTSS_SPEC_UNIQUE);
+
+	if (spec->start_deadline_ms == 0 || key_compares_deadline ||
+	    age_ms <= spec->start_deadline_ms / DEADLINE_PRECISION)
+		return;
+	if (age_ms < spec->start_deadline_ms) {
+		spec->start_deadline_ms -= age_ms;
+		return;
+	}
+	spec->start_deadline_ms = 1;
+	if (!spec->debounce) {
+		spec->not_before_ns = 0;
+		spec->delay_ms = OVERDUE_DELAY_MS;
+	}
 }
 
 void outbox_task_clear(struct outbox_task *task)

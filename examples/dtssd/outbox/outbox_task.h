@@ -27,6 +27,11 @@ int outbox_task_read(struct outbox_task *task, const char *text, size_t len, int
 		     const struct outbox_refs *refs, struct dtss_task_spec *ret_spec);
 /* Replaces each {"$row":N} in the payload with {"$job":ID}, if the task takes results as arguments. */
 int outbox_task_link(struct outbox_task *task, struct dtss_task_spec *spec);
+/*
+ * Shortens the start deadline by the time that the row has waited, so that it counts from the submission. Call it before
+ * adding a key. A task that has a key of its own stays as it is, because the key compares the deadline.
+ */
+void outbox_task_age(struct dtss_task_spec *spec, uint64_t age_ms);
 void outbox_task_clear(struct outbox_task *task);
 /* Logs the warnings of the node's last response, which no submitter receives. It then stays quiet for ten seconds. */
 void outbox_log_warnings(struct dtss_node *node, const struct dtss_answer *answer);

@@ -9,13 +9,15 @@
 #include <string.h>
 #include "common/clock.h"
 #include "common/log.h"
+#include "dtssd/outbox/outbox_rejection.h"
 #include "dtssd/outbox/outbox_stall.h"
-#include "dtssd/outbox/outbox_task.h"
 
 /*
  * Each submit asks for a receipt whose key lists its rows. The receipt is stored in the batch that holds the tasks, and the
  * store marks the listed rows in the transaction that commits that batch. A row is therefore waiting exactly as long as it
  * has no task. The next page is read only after the outcome of the last submit is known, or in a new epoch.
+ *
+ * A rejected row first gets only its error. It is then read again, and its stand-in is submitted like the task of any other row.
  */
 #define CLIENT "dtss.submit" /* lib/store/postgres/outbox.c knows the receipt by this name. */
 #define IDLE_MS 40
@@ -42,39 +44,52 @@ struct sql_reader {
 	struct sql_page page;
 	struct outbox_task tasks[SQL_PAGE_ROWS]; /* one for each row */
 	struct dtss_task_spec specs[SQL_PAGE_ROWS];
-	uint64_t ids[SQL_PAGE_ROWS]; /* the row of each specification */
+	const struct sql_row *rows[SQL_PAGE_ROWS]; /* the row of each specification */
 	size_t spec_count;
-	struct text rejections; /* an unfinished JSON object that maps row IDs to messages */
+	/* These are unfinished JSON objects that map row IDs to messages. */
+	struct text verdicts;
+	struct text unreported; /* rows whose stand-in no queue accepts */
 };
 
 /* ---- rows that are not accepted ---- */
 
-static void reject(struct sql_reader *r, uint64_t id, const struct problem *p)
+static void add_reason(struct text *reasons, uint64_t id, const char *reason)
 {
 	char name[24];
 
 	(void)snprintf(name, sizeof name, "%" PRIu64, id);
+	if (reasons->len == 0)
+		text_open(reasons, '{');
+	text_put_string(reasons, name, reason);
+}
+
+static int write_reasons(struct sql_reader *r, struct text *reasons, int (*write)(struct sql_table *, const char *))
+{
+	int rc = 0;
+
+	if (reasons->len > 0) {
+		text_add(reasons, "}", sizeof "}");
+		rc = reasons->failed ? DTSS_E_NOMEM : write(&r->table, reasons->bytes);
+	}
+	text_fini(reasons);
+	return rc;
+}
+
+static void reject(struct sql_reader *r, const struct sql_row *row, const struct problem *p)
+{
+	if (row->verdict) {
+		log_line(LOG_ERROR, "cannot create a failed task for a rejected row of %s.submit(): %s",
+			 r->table.schema, p->sentence);
+		add_reason(&r->unreported, row->id, row->verdict);
+		return;
+	}
 	if (dtss_now().mono_ns >= r->quiet_until_ns) {
 		r->quiet_until_ns = dtss_now().mono_ns + REJECTION_LOG_MS * NS_PER_MS;
 		log_line(LOG_WARNING,
 			 "rejected a task from %s.submit(): %s; the view %s.submission_states lists all rejections",
 			 r->table.schema, p->sentence, r->table.schema);
 	}
-	if (r->rejections.len == 0)
-		text_open(&r->rejections, '{');
-	text_put_string(&r->rejections, name, p->sentence);
-}
-
-static int write_rejections(struct sql_reader *r)
-{
-	int rc = 0;
-
-	if (r->rejections.len > 0) {
-		text_add(&r->rejections, "}", sizeof "}");
-		rc = r->rejections.failed ? DTSS_E_NOMEM : sql_table_reject(&r->table, r->rejections.bytes);
-	}
-	text_fini(&r->rejections);
-	return rc;
+	add_reason(&r->verdicts, row->id, p->sentence);
 }
 
 /* Further reads leave out the queue's rows, so that they stay in order and hold up no other queue. */
@@ -127,42 +142,57 @@ static int read_page(struct sql_reader *r)
 	return 0;
 }
 
+static int parse_row(struct outbox_task *task, const struct sql_row *row, struct dtss_task_spec *ret_spec)
+{
+	const struct outbox_rejection rejection = { row->task, row->task_len, row->payload, row->payload_len,
+						    row->verdict };
+	int rc;
+
+	if (row->verdict)
+		return outbox_rejection_spec(task, &rejection, ret_spec);
+	rc = outbox_task_read(task, row->task, row->task_len, row->payload != NULL, NULL, ret_spec);
+	if (rc != 0)
+		return rc;
+	ret_spec->queue = ret_spec->queue ? ret_spec->queue : "default";
+	ret_spec->payload = row->payload_len > 0 ? row->payload : NULL;
+	ret_spec->payload_len = row->payload_len;
+	outbox_task_age(ret_spec, row->age_ms);
+	return 0;
+}
+
 static int parse_page(struct sql_reader *r)
 {
 	r->spec_count = 0;
 	for (size_t i = 0; i < r->page.count; i++) {
 		const struct sql_row *row = &r->page.rows[i];
-		struct dtss_task_spec *spec = &r->specs[r->spec_count];
-		int rc = outbox_task_read(&r->tasks[i], row->task, row->task_len, row->payload != NULL, NULL, spec);
+		int rc = parse_row(&r->tasks[i], row, &r->specs[r->spec_count]);
 
 		if (rc == DTSS_E_NOMEM)
 			return rc;
-		if (rc != 0) {
-			reject(r, row->id, &r->tasks[i].reader.problem);
-			continue;
-		}
-		spec->queue = spec->queue ? spec->queue : "default";
-		spec->payload = row->payload_len > 0 ? row->payload : NULL;
-		spec->payload_len = row->payload_len;
-		r->ids[r->spec_count++] = row->id;
+		if (rc != 0)
+			reject(r, row, &r->tasks[i].reader.problem);
+		else
+			r->rows[r->spec_count++] = row;
 	}
 	return 0;
 }
 
 /* Writes the key that outbox_mark() reads, and returns how many of the rows fit into it. */
-static size_t write_key(struct sql_reader *r, const uint64_t *ids, size_t count, char key[DTSS_NAME_LEN_MAX + 1])
+static size_t write_key(struct sql_reader *r, const struct sql_row *const *rows, size_t count,
+			char key[DTSS_NAME_LEN_MAX + 1])
 {
-	size_t len = (size_t)sprintf(key, "%" PRIu64 ".%" PRIu64 " %" PRIu64, r->table.epoch, ++r->submits, ids[0]);
+	size_t len =
+		(size_t)sprintf(key, "%" PRIu64 ".%" PRIu64 " %" PRIu64, r->table.epoch, ++r->submits, rows[0]->id);
 	size_t listed = 0;
 
 	while (listed < count) {
 		size_t last = listed, added;
 		char range[48];
 
-		while (last + 1 < count && ids[last + 1] == ids[last] + 1)
+		while (last + 1 < count && rows[last + 1]->id == rows[last]->id + 1)
 			last++;
-		added = (size_t)sprintf(range, "%c%" PRIu64 "-%" PRIu64, listed ? ',' : ' ', ids[listed] - ids[0],
-					ids[last] - ids[0]);
+		added = (size_t)sprintf(range, "%c%" PRIu64 "-%" PRIu64, listed ? ',' : ' ',
+					rows[listed]->id - rows[0]->id, rows[last]->id - rows[0]->id);
 		if (len + added > DTSS_NAME_LEN_MAX)
 			break;
 		memcpy(key + len, range, added + 1);
@@ -181,7 +211,7 @@ static int submit(struct sql_reader *r, size_t first, size_t *count, struct prob
 
 	request.actor = CLIENT;
 	request.u.submit.specs = &r->specs[first];
-	request.u.submit.count = *count = write_key(r, &r->ids[first], *count, key);
+	request.u.submit.count = *count = write_key(r, &r->rows[first], *count, key);
 	return r->table.leader.submit(r->table.leader.ctx, r->table.epoch, &request, ret_problem);
 }
 
@@ -210,11 +240,13 @@ static int submit_page(struct sql_reader *r)
 			return DTSS_E_NOT_LEADER;
 		} else if (count > 1) {
 			count /= 2;
+		} else if (r->rows[done]->verdict && outbox_rejection_displace(&r->specs[done])) {
+			continue;
 		} else if (rc == DTSS_E_FULL || rc == DTSS_E_UNSUPPORTED) { /* The latter ends with the upgrade. */
-			skip_queue(r, r->specs[done].queue, &p);
+			skip_queue(r, r->rows[done]->queue, &p);
 			break;
 		} else {
-			reject(r, r->ids[done++], &p);
+			reject(r, r->rows[done++], &p);
 		}
 	}
 	return 0;
@@ -223,20 +255,21 @@ static int submit_page(struct sql_reader *r)
 /* Returns 1 if it found rows, 0 if not, or an error. */
 static int take_page(struct sql_reader *r)
 {
-	int rc = read_page(r), written;
+	int rc = read_page(r), condemned, rejected;
 
 	if (rc != 0)
 		return rc;
 	rc = parse_page(r);
 	if (rc == 0)
 		rc = submit_page(r);
-	written = write_rejections(r);
+	condemned = write_reasons(r, &r->verdicts, sql_table_condemn);
+	rejected = write_reasons(r, &r->unreported, sql_table_reject);
 	for (size_t i = 0; i < r->page.count; i++)
 		outbox_task_clear(&r->tasks[i]);
 	if (rc != 0)
 		return rc;
-	if (written != 0)
-		return written;
+	if (condemned != 0 || rejected != 0)
+		return condemned != 0 ? condemned : rejected;
 	return r->page.count > 0;
 }
 

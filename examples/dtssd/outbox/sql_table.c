@@ -13,7 +13,18 @@
 #define POLL_MS 50 /* A query is abandoned this soon after the epoch has changed. */
 #define NUMBER_CAP 24
 
-enum { COLUMN_ID, COLUMN_TASK, COLUMN_PAYLOAD, COLUMN_NEXT_XID, COLUMN_NEXT_ID };
+#define STATEMENT_CAP 1024
+
+enum {
+	COLUMN_ID,
+	COLUMN_TASK,
+	COLUMN_PAYLOAD,
+	COLUMN_NEXT_XID,
+	COLUMN_NEXT_ID,
+	COLUMN_QUEUE,
+	COLUMN_ERROR,
+	COLUMN_AGE
+};
 
 void sql_table_disconnect(struct sql_table *table)
 {
@@ -71,20 +82,29 @@ static int await_result(struct sql_table *table, uint64_t until_ns)
 	}
 }
 
+/* Each @ in the statement stands for the schema. */
 static int send_call(struct sql_table *table, const char *call, const char *const *values, int count)
 {
-	char *schema = PQescapeIdentifier(table->conn, table->schema, strlen(table->schema)), sql[256];
+	char *schema = PQescapeIdentifier(table->conn, table->schema, strlen(table->schema)), sql[STATEMENT_CAP];
+	size_t len = 0;
 
 	if (!schema)
 		return fail(table, PQerrorMessage(table->conn));
-	(void)snprintf(sql, sizeof sql, "SELECT * FROM %s.%s", schema, call);
+	for (const char *at = call; *at && len < sizeof sql;) {
+		const int part = (int)strcspn(at, "@"), has_schema = at[part] == '@';
+
+		len += (size_t)snprintf(sql + len, sizeof sql - len, "%.*s%s", part, at, has_schema ? schema : "");
+		at += part + has_schema;
+	}
 	PQfreemem(schema);
+	if (len >= sizeof sql)
+		return fail(table, "the schema's name is too long");
 	if (!PQsendQueryParams(table->conn, sql, count, NULL, values, NULL, NULL, 1))
 		return fail(table, PQerrorMessage(table->conn));
 	return 0;
 }
 
-/* Calls a function whose first argument is the epoch. One unnamed statement needs no session state. NULL: it failed. */
+/* Runs a query whose first parameter is the epoch. One unnamed statement needs no session state. NULL: it failed. */
 static PGresult *table_call(struct sql_table *table, const char *call, const char **values, int count)
 {
 	uint64_t until_ns = dtss_now().mono_ns + QUERY_TIMEOUT_S * UINT64_C(1000000000);
@@ -122,6 +142,11 @@ static uint64_t number_at(const PGresult *result, int row, int column)
 int sql_table_read(struct sql_table *table, struct sql_position from, const char *full_queues,
 		   struct sql_page *ret_page)
 {
+	/* The limit keeps the join from scanning the table. */
+	static const char sql[] =
+		"SELECT page.*, found.* FROM @.outbox_read($1, $2, $3, $4) AS page LEFT JOIN LATERAL ("
+		"SELECT queue, error, greatest(0, extract(epoch FROM clock_timestamp() - submitted_at) * 1000)::bigint "
+		"FROM @.outbox WHERE id = row_id LIMIT 1) AS found ON true ORDER BY row_id";
 	char xid[NUMBER_CAP], id[NUMBER_CAP];
 	const char *values[] = { NULL, xid, id, full_queues };
 	PGresult *rows;
@@ -129,7 +154,7 @@ int sql_table_read(struct sql_table *table, struct sql_position from, const char
 	(void)snprintf(xid, sizeof xid, "%" PRIu64, from.xid);
 	(void)snprintf(id, sizeof id, "%" PRIu64, from.id);
 	PQclear(table->rows);
-	table->rows = rows = table_call(table, "outbox_read($1, $2, $3, $4) ORDER BY row_id", values, 4);
+	table->rows = rows = table_call(table, sql, values, 4);
 	if (!rows)
 		return DTSS_E_AGAIN;
 	ret_page->next.xid = number_at(rows, 0, COLUMN_NEXT_XID);
@@ -142,24 +167,47 @@ int sql_table_read(struct sql_table *table, struct sql_position from, const char
 			.task_len = (size_t)PQgetlength(rows, i, COLUMN_TASK),
 			.payload = PQgetisnull(rows, i, COLUMN_PAYLOAD) ? NULL : PQgetvalue(rows, i, COLUMN_PAYLOAD),
 			.payload_len = (size_t)PQgetlength(rows, i, COLUMN_PAYLOAD),
+			.queue = PQgetvalue(rows, i, COLUMN_QUEUE),
+			.verdict = PQgetisnull(rows, i, COLUMN_ERROR) ? NULL : PQgetvalue(rows, i, COLUMN_ERROR),
+			.age_ms = number_at(rows, i, COLUMN_AGE),
 		};
 	return 0;
 }
 
-int sql_table_reject(struct sql_table *table, const char *json)
+static int table_update(struct sql_table *table, const char *sql, const char *json)
 {
 	const char *values[] = { NULL, json };
-	PGresult *result = table_call(table, "outbox_reject($1, $2)", values, 2);
+	PGresult *result = table_call(table, sql, values, 2);
 	int rc = result ? 0 : DTSS_E_AGAIN;
 
 	PQclear(result);
 	return rc;
 }
 
+/*
+ * This is not a function of the schema, so that it works before the schema has been upgraded. The lock on the head orders it before
+ * the next leader's first read.
+ */
+int sql_table_condemn(struct sql_table *table, const char *json)
+{
+	static const char sql[] =
+		"WITH condemned AS (UPDATE @.outbox SET error = $2::jsonb ->> id::text "
+		"WHERE id = ANY (ARRAY(SELECT jsonb_object_keys($2::jsonb)::bigint)) AND processed_at IS NULL "
+		"AND EXISTS (SELECT FROM @.head WHERE epoch = $1::bigint FOR SHARE)) SELECT @.outbox_fence($1::bigint)";
+
+	return table_update(table, sql, json);
+}
+
+int sql_table_reject(struct sql_table *table, const char *json)
+{
+	return table_update(table, "SELECT * FROM @.outbox_reject($1, $2)", json);
+}
+
 int sql_table_find(struct sql_table *table, struct sql_lookup *row)
 {
 	const char *values[] = { NULL, row->ref };
-	PGresult *result = table_call(table, "submission_states WHERE $1::bigint > 0 AND ref = $2::uuid", values, 2);
+	PGresult *result = table_call(
+		table, "SELECT * FROM @.submission_states WHERE $1::bigint > 0 AND ref = $2::uuid", values, 2);
 	int found;
 
 	if (!result)
@@ -168,7 +216,7 @@ int sql_table_find(struct sql_table *table, struct sql_lookup *row)
 	row->is_pending = found && PQgetisnull(result, 0, PQfnumber(result, "processed_at"));
 	row->task_id = found ? number_at(result, 0, PQfnumber(result, "task_id")) : 0;
 	(void)snprintf(row->error, sizeof row->error, "%s",
-		       found ? PQgetvalue(result, 0, PQfnumber(result, "error")) : "");
+		       found && !row->is_pending ? PQgetvalue(result, 0, PQfnumber(result, "error")) : "");
 	PQclear(result);
 	return 0;
 }
@@ -176,7 +224,7 @@ int sql_table_find(struct sql_table *table, struct sql_lookup *row)
 int sql_table_prune(struct sql_table *table)
 {
 	const char *values[] = { NULL };
-	PGresult *result = table_call(table, "outbox_prune($1)", values, 1);
+	PGresult *result = table_call(table, "SELECT * FROM @.outbox_prune($1)", values, 1);
 	int deleted = result ? (int)number_at(result, 0, 0) : DTSS_E_AGAIN;
 
 	PQclear(result);

@@ -29,6 +29,9 @@ struct sql_row {
 	size_t task_len;
 	const void *payload; /* NULL: none */
 	size_t payload_len;
+	const char *queue;
+	const char *verdict; /* why the row is being rejected; NULL: it is not */
+	uint64_t age_ms;
 };
 
 /* Waiting rows, by ID. They are valid until the next read or disconnect. */
@@ -59,9 +62,11 @@ struct sql_table {
 /* These connect if necessary, and return DTSS_E_AGAIN on any failure. full_queues is a bytea[] literal. */
 int sql_table_read(struct sql_table *table, struct sql_position from, const char *full_queues,
 		   struct sql_page *ret_page);
+/* These take a JSON object that maps row IDs to reasons. The first stores verdicts; the second also marks the rows as processed. */
+int sql_table_condemn(struct sql_table *table, const char *json);
 int sql_table_reject(struct sql_table *table, const char *json);
 int sql_table_find(struct sql_table *table, struct sql_lookup *row); /* Fills in the members after ref. */
-int sql_table_prune(struct sql_table *table);                        /* Returns the number of deleted rows. */
+int sql_table_prune(struct sql_table *table);                        /* Returns the result of outbox_prune(). */
 void sql_table_disconnect(struct sql_table *table);
 
 #endif

@@ -7,6 +7,7 @@
 #include "base/sentence.h"
 #include "codec/outcome.h"
 #include "codec/spec.h"
+#include "codec/task/rejection.h"
 
 /*
  * The error of a task. A message consists of fixed text and of values, which differ between the victims of one bug:
@@ -190,6 +191,8 @@ int dtss_task_failure(const struct dtss_task_view *task, struct dtss_failure *re
 	const size_t count = task->attempt_count;
 	const uint32_t last = count > 0 ? dtss_attempt_reason(task, count - 1) : DTSS_REASON_NONE;
 	const uint32_t reason = failure_reason(task, last);
+	const char *rejection = spec_rejection(task->spec);
+	const int has_status = spec_is_command(task->spec) && rejection == NULL;
 	struct sentence out = { ret_failure->message, DTSS_FAILURE_LEN_MAX };
 	struct dtss_typed_outcome o = { 0 };
 	char text[OUTCOME_TEXT_SIZE];
@@ -205,7 +208,8 @@ int dtss_task_failure(const struct dtss_task_view *task, struct dtss_failure *re
 	/* The exit status of a function is always 1, and says nothing. */
 	if (spec_is_command(task->spec) || reason != DTSS_REASON_EXIT || (o.message == NULL && o.last_line == NULL))
 		failure_add_status(&out, reason, &o);
-	ret_failure->status_len = spec_is_command(task->spec) ? (uint32_t)strlen(ret_failure->message) : 0;
+	ret_failure->status_len = has_status ? (uint32_t)strlen(ret_failure->message) : 0;
+	failure_add_part(&out, ret_failure->message, rejection);
 	failure_add_part(&out, ret_failure->message, o.message);
 	failure_add_part(&out, ret_failure->message, o.last_line);
 	ret_failure->fingerprint = failure_fingerprint(task->spec, ret_failure);

@@ -3,6 +3,7 @@
 #include "codec/indices.h"
 #include "codec/record.h"
 #include "codec/spec.h"
+#include "codec/task/rejection.h"
 #include "core/deps/inputs.h"
 #include "core/driver.h"
 #include "core/engine.h"
@@ -149,6 +150,17 @@ static int prepare_key(struct dtss_sched *s, const struct dtss_task_spec *spec, 
 	return 0;
 }
 
+/* The stand-in for a rejected outbox row fails as soon as it is admitted. */
+static int prepare_rejection(struct dtss_sched *s, const struct dtss_task_spec *spec, struct task *t)
+{
+	if (spec_rejection(spec) == NULL || !sched_since(s, RULES_0_10))
+		return 0;
+	if (!kin_get(s, t))
+		return DTSS_E_NOMEM;
+	t->kin->ends_as = DTSS_TASK_FAILED;
+	return 0;
+}
+
 /* q: its queue, if there is one. twin: of shared_twin(). */
 static int prepare_parts(struct dtss_sched *s, const struct dtss_task_spec *spec, struct queue *q,
 			 const struct task *twin, struct task *t)
@@ -261,6 +273,8 @@ static int task_prepare(struct dtss_sched *s, const struct dtss_task_spec *spec,
 		error = prepare_key(s, spec, how->hash, t);
 	if (!error && ret_known)
 		error = array_prepare(s, spec, t);
+	if (!error && ret_known && spec->flags & DTSS_SPEC_HELD)
+		error = prepare_rejection(s, spec, t);
 	if (error)
 		task_unprepare(s, t);
 	else
@@ -317,16 +331,21 @@ static void task_admit(struct dtss_sched *s, struct dtss_time now, struct task *
 	DTSS_ASSERT(t->state != DTSS_TASK_NEW);
 }
 
-/* Room in the batch for those prepared: an admission that is doomed makes two transitions, as does a replacement. */
+/* Room in the batch for those prepared: an admission that is doomed makes two transitions, as does a replacement.
+ * One that fails at once makes four. */
 static int submit_reserve(struct dtss_sched *s, struct task *const *tasks, size_t count)
 {
-	size_t bytes = 0, i;
+	size_t bytes = 0, events = 2 * count, i;
 
 	for (i = 0; i < count; i++) {
 		bytes += tasks[i]->record_len + 2 * BATCH_TASK_BYTES + (tasks[i]->key ? BATCH_KEY_BYTES : 0);
 		bytes += tasks[i]->limits ? BATCH_KEY_BYTES : 0;
+		if (task_kin(tasks[i])->ends_as == DTSS_TASK_FAILED) {
+			events += 2;
+			bytes += 2 * BATCH_TASK_BYTES;
+		}
 	}
-	return batch_reserve(s, 2 * count, bytes);
+	return batch_reserve(s, events, bytes);
 }
 
 static void delay_resolve(struct dtss_time now, struct dtss_task_spec *spec)

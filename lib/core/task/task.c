@@ -200,7 +200,7 @@ void task_finish_unrun(struct dtss_sched *s, struct dtss_time now, struct task *
 {
 	const struct array *a = array_own(t);
 
-	DTSS_ASSERT(state == DTSS_TASK_SUCCEEDED || (state == DTSS_TASK_SKIPPED && !a));
+	DTSS_ASSERT(state == DTSS_TASK_SUCCEEDED || ((state == DTSS_TASK_SKIPPED || state == DTSS_TASK_FAILED) && !a));
 	DTSS_ASSERT(!a || !a->live);
 	if (t->state == DTSS_TASK_NEW || t->state == DTSS_TASK_BLOCKED)
 		task_move(s, now, t, DTSS_TASK_HELD, DTSS_CAUSE_NONE);
@@ -209,7 +209,10 @@ void task_finish_unrun(struct dtss_sched *s, struct dtss_time now, struct task *
 
 		t->kin->links.array = (struct record_array){ count, count, a->span, count, 0, 0, 0, 0 };
 	}
-	task_move(s, now, t, state, DTSS_CAUSE_NONE);
+	if (state == DTSS_TASK_FAILED)
+		flow_finish(s, now, t, state, DTSS_CAUSE_START_FAILED);
+	else
+		task_move(s, now, t, state, DTSS_CAUSE_NONE);
 }
 
 /*

@@ -5,6 +5,7 @@
 #include "codec/request.h"
 #include "codec/scope.h"
 #include "codec/spec_files.h"
+#include "codec/task/rejection.h"
 #include "core/driver.h"
 #include "node/access/access.h"
 
@@ -64,6 +65,15 @@ static int specs_label_is_reserved(const char *name)
 	       (strncmp(name, "dtss:", strlen("dtss:")) == 0 && strcmp(name, DTSS_LABEL_RENAMED_FROM) != 0);
 }
 
+/* An outbox sets one of them, on the stand-in for a rejected row. */
+static int specs_may_set_label(const struct dtss_principal *p, const struct dtss_task_spec *spec, const char *name)
+{
+	if (!specs_label_is_reserved(name))
+		return 1;
+	return strcmp(name, SPEC_LABEL_REFUSED) == 0 && strcmp(p->name, DTSS_TOKEN_OUTBOX) == 0 &&
+	       spec_rejection(spec) != NULL;
+}
+
 static int specs_check_reserved(struct dtss_node *n, struct node_request *r, const struct dtss_task_spec *spec,
 				size_t index)
 {
@@ -74,7 +84,7 @@ static int specs_check_reserved(struct dtss_node *n, struct node_request *r, con
 		return node_deny(n, r, "uploads", "a submitter may use only its own uploads; upload the files again",
 				 index);
 	for (size_t i = 0; i < spec->label_count; i++)
-		if (specs_label_is_reserved(spec->labels[i].name))
+		if (!specs_may_set_label(r->principal, spec, spec->labels[i].name))
 			return node_deny(n, r, "labels",
 					 "a submitter may not set the labels schedule, slot, notice_of or dtss:*",
 					 index);

@@ -2,7 +2,7 @@
 #include "store/postgres/outbox.h"
 
 /*
- * The functions that add rows to the outbox and read them. A row can depend on earlier rows, which its member after_refs
+ * The functions that add, read, mark and delete the rows of the outbox. A row can depend on earlier rows, which its member after_refs
  * lists. outbox_read() holds it back until they are tasks, and then returns it with their IDs.
  */
 const char *const pg_outbox_rows[] = {
@@ -128,27 +128,86 @@ const char *const pg_outbox_rows[] = {
 	"  RETURN QUERY SELECT 0::bigint, NULL::bytea, NULL::bytea, horizon, horizon_id;\n"
 	"END $fn$",
 
-	/* An accepted row is kept for a day and a rejected one for 30, but neither beyond 1,000,000 further rows. */
+	/*
+	 * The receipt is described in lib/node/kernel/receipt.c. Its key is "NONCE BASE FIRST-LAST,FIRST-LAST...":
+	 * the rows of the submit, as ranges of offsets from BASE. A missing row is no error, because a copied store
+	 * has no rows. The task of a row with an error is only its stand-in, so that row keeps its contents and gets no ID.
+	 */
+	"CREATE OR REPLACE FUNCTION @.outbox_mark(receipt bytea) RETURNS bigint\n"
+	"LANGUAGE plpgsql STRICT SET search_path = pg_catalog, pg_temp\n"
+	"SET enable_seqscan = off SET enable_hashjoin = off SET enable_mergejoin = off SET jit = off AS $fn$\n"
+	"DECLARE\n"
+	"  head integer := position(decode('00', 'hex') IN receipt);\n"
+	"  words text[] := string_to_array(encode(substr(receipt, 1, head - 1), 'escape'), ' ');\n"
+	"  rows bigint[];\n"
+	"  tasks bigint[];\n"
+	"  marked bigint;\n"
+	"BEGIN\n"
+	"  rows := ARRAY(\n"
+	"    SELECT words[2]::bigint + n FROM unnest(string_to_array(words[3], ',')) AS span,\n"
+	"      generate_series(split_part(span, '-', 1)::bigint, split_part(span, '-', 2)::bigint) AS n ORDER BY n);\n"
+	"  tasks := ARRAY(\n"
+	"    SELECT sum(get_byte(receipt, head + 9 * part + byte)::bigint << 8 * byte)\n"
+	"    FROM generate_series(0, cardinality(rows) - 1) AS part, generate_series(0, 7) AS byte\n"
+	"    GROUP BY part ORDER BY part);\n"
+	"  UPDATE @.outbox SET processed_at = clock_timestamp(), task_id = CASE WHEN error IS NULL THEN made.task END,\n"
+	"      task = CASE WHEN error IS NOT NULL THEN outbox.task END,\n"
+	"      payload = CASE WHEN error IS NOT NULL THEN payload END\n"
+	"    FROM unnest(rows, tasks) AS made (id, task) WHERE outbox.id = made.id AND processed_at IS NULL;\n"
+	"  GET DIAGNOSTICS marked = ROW_COUNT;\n"
+	"  IF marked < cardinality(rows) AND EXISTS (\n"
+	"    SELECT FROM unnest(rows, tasks) AS made (id, task) JOIN @.outbox USING (id)\n"
+	"    WHERE task_id IS DISTINCT FROM made.task)\n"
+	"  THEN\n"
+	"    RAISE serialization_failure USING MESSAGE = 'a row of the outbox already has another outcome';\n"
+	"  END IF;\n"
+	"  RETURN marked;\n"
+	"END $fn$",
+
+	/* The last row that outbox_prune() has examined, and the last row that has paid for examining others. */
+	"CREATE SEQUENCE IF NOT EXISTS @.outbox_swept MINVALUE 0",
+	"CREATE SEQUENCE IF NOT EXISTS @.outbox_paid MINVALUE 0",
+
+	/*
+	 * An accepted row is kept for a day and a rejected one for 30, but neither beyond 1,000,000 further rows. A row also stays
+	 * while its task exists. Each call examines the next 2,000 rows. A result of 1,000 or more asks for another call, so that
+	 * four rows are examined for each new one, and more while most of them are due.
+	 */
 	"CREATE OR REPLACE FUNCTION @.outbox_prune(leader bigint) RETURNS bigint\n"
 	"LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp\n"
 	"SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $fn$\n"
 	"DECLARE\n"
-	"  newest bigint := (SELECT max(id) FROM @.outbox);\n"
+	"  newest bigint := coalesce((SELECT max(id) FROM @.outbox), 0);\n"
+	"  swept bigint := (SELECT last_value FROM @.outbox_swept);\n"
+	"  paid bigint := (SELECT last_value FROM @.outbox_paid);\n"
+	"  page bigint[] := ARRAY(SELECT id FROM @.outbox WHERE id > swept ORDER BY id LIMIT 2000);\n"
+	"  reached bigint := CASE WHEN cardinality(page) = 2000 THEN page[2000] ELSE 0 END;\n"
 	"  deleted bigint;\n"
 	"BEGIN\n"
 	"  PERFORM @.outbox_fence(leader);\n"
-	/* Safe to delete: the rows are marked as processed, and the caller is still the leader. */
-	"  DELETE FROM @.outbox WHERE id = ANY (ARRAY(\n"
-	"    SELECT id FROM (\n"
-	"      SELECT id, processed_at FROM @.outbox WHERE processed_at IS NOT NULL\n"
-	"        AND (error IS NULL OR processed_at < now() - interval '30 days' OR id <= newest - 1000000)\n"
-	"      ORDER BY processed_at LIMIT 2000) AS oldest\n"
-	"    WHERE processed_at < now() - interval '24 hours' OR id <= newest - 1000000));\n"
+	/*
+	 * Safe to delete: the rows are marked as processed, their tasks are gone, and the caller is still the leader. The tables of
+	 * tasks follow the log, so they lack a new task until they have caught up.
+	 */
+	"  DELETE FROM @.outbox WHERE id = ANY (page) AND processed_at IS NOT NULL\n"
+	"    AND (id <= newest - 1000000\n"
+	"      OR processed_at < now() - CASE WHEN error IS NULL THEN interval '24 hours' ELSE '30 days' END)\n"
+	"    AND (task_id IS NULL OR (\n"
+	"      coalesce((SELECT id FROM @.task WHERE id = task_id), (SELECT id FROM @.history WHERE id = task_id)) IS NULL\n"
+	"      AND (task_id < greatest((SELECT max(id) FROM @.task), (SELECT max(id) FROM @.history))\n"
+	"        OR (SELECT seq FROM @.checkpoint) >= (SELECT max(seq) FROM @.batch))));\n"
 	"  GET DIAGNOSTICS deleted = ROW_COUNT;\n"
-	"  RETURN deleted;\n"
+	"  IF reached <> swept THEN\n"
+	"    PERFORM setval('@.outbox_swept', reached);\n"
+	"  END IF;\n"
+	"  IF newest - paid <= 500 THEN\n"
+	"    RETURN deleted;\n"
+	"  END IF;\n"
+	"  PERFORM setval('@.outbox_paid', CASE WHEN reached = 0 THEN newest ELSE paid + 500 END);\n"
+	"  RETURN CASE WHEN reached = 0 THEN deleted ELSE 2000 END;\n"
 	"END $fn$",
 
 	"REVOKE ALL ON FUNCTION @.outbox_check_refs, @.submit, @.outbox_awaits, @.outbox_link, @.outbox_read,\n"
-	"  @.outbox_prune FROM PUBLIC",
+	"  @.outbox_mark, @.outbox_prune FROM PUBLIC",
 	NULL
 };

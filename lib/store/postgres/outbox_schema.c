@@ -112,40 +112,6 @@ const char *const pg_outbox_schema[] = {
 	"  END IF;\n"
 	"END $fn$",
 
-	/*
-	 * The receipt is described in lib/node/kernel/receipt.c. Its key is "NONCE BASE FIRST-LAST,FIRST-LAST...":
-	 * the rows of the submit, as ranges of offsets from BASE. A missing row is no error, because a copied store
-	 * has no rows.
-	 */
-	"CREATE FUNCTION @.outbox_mark(receipt bytea) RETURNS bigint\n"
-	"LANGUAGE plpgsql STRICT SET search_path = pg_catalog, pg_temp\n"
-	"SET enable_seqscan = off SET enable_hashjoin = off SET enable_mergejoin = off SET jit = off AS $fn$\n"
-	"DECLARE\n"
-	"  head integer := position(decode('00', 'hex') IN receipt);\n"
-	"  words text[] := string_to_array(encode(substr(receipt, 1, head - 1), 'escape'), ' ');\n"
-	"  rows bigint[];\n"
-	"  tasks bigint[];\n"
-	"  marked bigint;\n"
-	"BEGIN\n"
-	"  rows := ARRAY(\n"
-	"    SELECT words[2]::bigint + n FROM unnest(string_to_array(words[3], ',')) AS span,\n"
-	"      generate_series(split_part(span, '-', 1)::bigint, split_part(span, '-', 2)::bigint) AS n ORDER BY n);\n"
-	"  tasks := ARRAY(\n"
-	"    SELECT sum(get_byte(receipt, head + 9 * part + byte)::bigint << 8 * byte)\n"
-	"    FROM generate_series(0, cardinality(rows) - 1) AS part, generate_series(0, 7) AS byte\n"
-	"    GROUP BY part ORDER BY part);\n"
-	"  UPDATE @.outbox SET task_id = made.task, task = NULL, payload = NULL, processed_at = clock_timestamp()\n"
-	"    FROM unnest(rows, tasks) AS made (id, task) WHERE outbox.id = made.id AND processed_at IS NULL;\n"
-	"  GET DIAGNOSTICS marked = ROW_COUNT;\n"
-	"  IF marked < cardinality(rows) AND EXISTS (\n"
-	"    SELECT FROM unnest(rows, tasks) AS made (id, task) JOIN @.outbox USING (id)\n"
-	"    WHERE task_id IS DISTINCT FROM made.task)\n"
-	"  THEN\n"
-	"    RAISE serialization_failure USING MESSAGE = 'a row of the outbox already has another outcome';\n"
-	"  END IF;\n"
-	"  RETURN marked;\n"
-	"END $fn$",
-
 	/* Rejections map row IDs to messages. */
 	"CREATE FUNCTION @.outbox_reject(leader bigint, rejections jsonb) RETURNS void\n"
 	"LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp\n"
@@ -156,7 +122,7 @@ const char *const pg_outbox_schema[] = {
 	"    FROM jsonb_each_text(rejections) WHERE id = key::bigint AND processed_at IS NULL;\n"
 	"END $fn$;\n"
 	"REVOKE ALL ON FUNCTION @.store_identity, @.allow_submit, @.outbox_check_object,\n"
-	"  @.outbox_check_shape, @.outbox_check_rights, @.outbox_fence, @.outbox_mark,\n"
+	"  @.outbox_check_shape, @.outbox_check_rights, @.outbox_fence,\n"
 	"  @.outbox_reject, @.outbox_task_is_in, @.outbox_check_values FROM PUBLIC",
 
 	NULL

@@ -121,7 +121,7 @@ START_TEST(what_is_no_task_says_why_and_stops_nobody)
 		SQLITE_OK);
 	wait_until_taken(db);
 	ck_assert_int_eq(count(db, "SELECT count(*) FROM dtss_outbox WHERE error LIKE '%did you mean \"name\"%'"), 1);
-	shared_says("dtss ls | wc -l", "1\n");
+	shared_says("dtss ls --state failed --columns name,queue | xargs; dtss ls | wc -l", "dtss_outbox default\n2\n");
 	sqlite3_close(db);
 }
 END_TEST
@@ -171,7 +171,8 @@ START_TEST(a_refused_row_among_thousands_is_refused_alone)
 		"INSERT INTO dtss_outbox(task, payload) SELECT iif(i = 700, '{\"after\": [99999]}', '{}'), i FROM n");
 	wait_until_taken(db);
 	ck_assert_int_eq(count(db, "SELECT sum(id) FROM dtss_outbox WHERE error LIKE 'after%'"), 700);
-	ck_assert_int_eq(count(db, "SELECT count(*) FROM dtss_outbox WHERE task_id = id - (id > 700)"), 2499);
+	ck_assert_int_eq(count(db, "SELECT count(*) FROM dtss_outbox WHERE task_id = id"), 2499);
+	shared_says("dtss ls --state failed --columns id | xargs", "700\n");
 	sqlite3_close(db);
 }
 END_TEST

@@ -164,7 +164,7 @@ START_TEST(a_row_above_a_cap_is_refused)
 	shared_says("dtss queue set default --max-priority 1 >said 2>&1", "");
 	run_in("app.db", "INSERT INTO dtss_outbox(task) VALUES ('{\"priority\": 2, \"argv\": [\"true\"]}')");
 	insert("a");
-	shared_says(UNTIL_TASK("a") NAMES, "a\n");
+	shared_says(UNTIL_TASK("a") "dtss ls --columns name,state | xargs", "true failed a ready\n");
 	while (number_in("app.db", "SELECT count(error) FROM dtss_outbox") == 0)
 		shared_nap(1);
 	ck_assert_int_eq(number_in("app.db",
@@ -231,6 +231,7 @@ START_TEST(an_old_backup_is_not_submitted_again_after_its_entries_are_deleted)
 	register_app(READ_ONLY);
 	insert("ab");
 	shared_says(UNTIL_TASK("b") UNTIL("[ ! -e app.db-wal ]") "cp app.db copy.db", "");
+	shared_says("dtss cancel --all >said && dtss rm --all >said", "");
 	run_in("app.db", "DELETE FROM dtss_outbox; UPDATE sqlite_sequence SET seq = 200000");
 	insert("c");
 	shared_says(
@@ -240,6 +241,114 @@ START_TEST(an_old_backup_is_not_submitted_again_after_its_entries_are_deleted)
 	shared_says(UNTIL("[ ! -e app.db-wal ]") "cp copy.db app.db", "");
 	insert("d");
 	shared_says(UNTIL_TASK("d") NAMES, "d\n");
+}
+END_TEST
+
+/* There are more old rows than one page of a sweep covers. Only the first and the last of their tasks are not removed. */
+START_TEST(the_ledger_keeps_an_id_as_long_as_its_task_exists)
+{
+	static const char old_rows[] = "SELECT count(*) FROM entries WHERE id < 200000";
+
+	register_app(_i);
+	insert("a");
+	run_in("app.db", "WITH n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 1100) "
+			 "INSERT INTO dtss_outbox(task, payload) SELECT '{\"queue\": \"many\"}', i FROM n");
+	insert("b");
+	shared_says(UNTIL_TASK("b") "ln -s $DTSS_PATH.outboxes.db ledger", "");
+	while (number_in("ledger", old_rows) < 1102)
+		shared_nap(1);
+	run_in("app.db", "DELETE FROM dtss_outbox WHERE id < 1102; UPDATE sqlite_sequence SET seq = 200000");
+	insert("c");
+	shared_says(UNTIL_TASK("c"), "");
+	insert("d");
+	shared_says(UNTIL_TASK("d"), "");
+	ck_assert_int_eq(number_in("ledger", old_rows), 1102);
+	shared_says("dtss cancel --queue many >said && dtss rm --queue many >said", "");
+	for (int restarts = 0; number_in("ledger", old_rows) > 2; restarts++) {
+		ck_assert_int_lt(restarts, 3);
+		shared_kill_server(); /* A new scheduler continues the sweep with its first row. */
+		insert("e");
+		shared_says("dtss ls >said", "");
+	}
+	ck_assert_int_eq(number_in("ledger", "SELECT sum(task_id) FROM entries WHERE id < 200000"), 1 + 1102);
+}
+END_TEST
+
+/* ---- rejected rows ---- */
+
+#define ROW(task) "INSERT INTO dtss_outbox(task) VALUES ('" task "');"
+
+START_TEST(a_rejected_row_becomes_a_failed_task)
+{
+	register_app(_i);
+	run_in("app.db",
+	       ROW("{\"name\": \"pay\", \"key\": \"k\", \"argv\": [\"pay\", \"ann\"]}") "INSERT INTO dtss_outbox(task, ref) VALUES ('{\"name\": \"pay\", \"key\": \"k\", \"argv\": [\"pay\", \"bob\"], "
+											"\"labels\": {\"order\": \"7\", \"group\": \"g\"}}', x'ab');" ROW(
+												"{\"name\": \"child\", \"after_refs\": [\"ab\"], \"argv\": [\"true\"]}")
+												ROW("{\"name\": \"orphan\", \"queue\": \"q\", \"after\": [99], \"argv\": [\"true\"]}")
+													ROW("not JSON"));
+	insert("z");
+	shared_says(UNTIL_TASK("z") "dtss ls --state failed --columns name,queue | xargs",
+		    "pay default child default orphan q dtss_outbox dtss:outbox\n");
+	shared_says("dtss ls --label order=7 --columns id | xargs; dtss ls --group g | wc -l", "2\n0\n");
+	shared_says("dtss show 2 | grep -c 'pay bob'; dtss why 2 | grep -c 'already belongs to task 1'", "1\n1\n");
+	shared_says("dtss errors | grep -c 'already belongs to task\\|depends on was rejected\\|after: '", "3\n");
+	shared_says(
+		"dtss retry 2 2>&1 | grep -c 'rejected submission'; dtss retry --state failed >said 2>&1; dtss ls | wc -l",
+		"1\n6\n");
+}
+END_TEST
+
+/* The trigger stops the scheduler between storing the failed task and recording the outcome. The cap is then lifted. */
+START_TEST(a_rejected_row_is_reported_once_after_a_crash)
+{
+	const char *records = _i == READ_ONLY ? "ledger" : "app.db";
+
+	restart_server();
+	register_app(_i);
+	shared_says("dtss queue set default --max-priority 1 >said 2>&1; ln -s $DTSS_PATH.outboxes.db ledger", "");
+	run_in(records,
+	       _i == READ_ONLY ?
+		       "CREATE TRIGGER stuck BEFORE INSERT ON entries BEGIN SELECT raise(ABORT, 'x'); END" :
+		       "CREATE TRIGGER stuck BEFORE UPDATE ON dtss_outbox BEGIN SELECT raise(ABORT, 'x'); END");
+	run_in("app.db", ROW("{\"name\": \"a\", \"priority\": 2, \"argv\": [\"true\"]}"));
+	shared_says(UNTIL_TASK("a") "dtss queue set default --max-priority 2 >said 2>&1", "");
+	shared_kill_server();
+	run_in(records, "DROP TRIGGER stuck");
+	restart_server();
+	insert("b");
+	shared_says(UNTIL_TASK("b") "dtss ls --columns name,state | xargs", "a failed b ready\n");
+	ck_assert_int_eq(number_in(records, _i == READ_ONLY ? "SELECT count(error) FROM entries" :
+							      "SELECT count(error) FROM dtss_outbox"),
+			 1);
+}
+END_TEST
+
+START_TEST(a_row_for_a_forbidden_queue_is_reported_outside_that_queue)
+{
+	register_app(READ_ONLY);
+	shared_says("dtss token create root --role admin >said 2>&1 && "
+		    "dtss token create dtss:outbox --role submitter --queue a --queue z >said 2>&1",
+		    "");
+	run_in("app.db", ROW("{\"name\": \"u\", \"queue\": \"a\", \"user\": \"root\", \"argv\": [\"true\"]}"));
+	insert("bz");
+	shared_says(UNTIL_TASK("z") "dtss ls --columns name,queue,state,owner | xargs",
+		    "u a failed dtss:outbox b dtss:outbox failed dtss:outbox z z ready dtss:outbox\n");
+}
+END_TEST
+
+START_TEST(a_deadline_counts_from_the_creation_of_its_row)
+{
+	register_app(READ_ONLY);
+	shared_says("ln -s $DTSS_PATH.outboxes.db ledger", "");
+	shared_kill_server();
+	run_in("ledger", "DELETE FROM holds");
+	run_in("app.db", "INSERT INTO dtss_outbox(task, payload, created) SELECT json_object('name', column1, "
+			 "'start_deadline_ms', column2), 'x', julianday('now', '-1 hour') "
+			 "FROM (VALUES ('late', 3000000), ('timely', 7200000))");
+	shared_says(UNTIL_TASK("timely") "dtss wait 1 --timeout 10s >said 2>&1; dtss ls --columns name,state | xargs",
+		    "late expired timely ready\n");
+	shared_says("dtss show 2 --json | grep -c '\"start_deadline_ms\": *3[56][0-9]\\{5\\}\\b'", "1\n");
 }
 END_TEST
 
@@ -283,6 +392,11 @@ Suite *suite_story_outbox_use(void)
 	tcase_add_test(tcase, a_row_above_a_cap_is_refused);
 	tcase_add_test(tcase, a_read_only_outbox_is_not_changed_and_its_application_prunes_it);
 	tcase_add_test(tcase, an_old_backup_is_not_submitted_again_after_its_entries_are_deleted);
+	tcase_add_loop_test(tcase, the_ledger_keeps_an_id_as_long_as_its_task_exists, 0, KINDS);
+	tcase_add_loop_test(tcase, a_rejected_row_becomes_a_failed_task, 0, KINDS);
+	tcase_add_loop_test(tcase, a_rejected_row_is_reported_once_after_a_crash, 0, KINDS);
+	tcase_add_test(tcase, a_row_for_a_forbidden_queue_is_reported_outside_that_queue);
+	tcase_add_test(tcase, a_deadline_counts_from_the_creation_of_its_row);
 	tcase_add_loop_test(tcase, a_removed_outbox_keeps_its_rows_until_it_is_registered_again, 0, KINDS);
 	tcase_add_test(tcase, an_outbox_can_be_removed_after_its_directory_is_gone);
 	suite_add_tcase(suite, tcase);

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "codec/cut.h"
+#include "codec/task/rejection.h"
 #include "node/ops/task/attempt_rights.h"
 
 #define ADMISSION_LOST "lost-caps/" /* An empty value for each marked queue. */
@@ -46,6 +47,14 @@ static int admission_refuse(struct admission_problem *problem, int error, const 
 	return error;
 }
 
+/* A row that names a forbidden queue is still reported, in a queue that is nobody else's. */
+static int admission_allows_queue(const struct dtss_principal *p, const struct dtss_task_spec *spec)
+{
+	if (dtss_principal_may_queue(p, DTSS_RIGHT_CONTROL, spec->queue))
+		return 1;
+	return spec_is_displaced_rejection(spec) && strcmp(p->name, DTSS_TOKEN_OUTBOX) == 0;
+}
+
 static int admission_check_rights(const struct dtss_principal *p, const struct dtss_task_spec *spec,
 				  struct admission_problem *problem)
 {
@@ -57,7 +66,7 @@ static int admission_check_rights(const struct dtss_principal *p, const struct d
 		return admission_refuse(
 			problem, DTSS_E_DENIED, "owner",
 			"this would also run a task of another owner; ask an admin or operator to do it");
-	} else if (!dtss_principal_may_queue(p, DTSS_RIGHT_CONTROL, spec->queue)) {
+	} else if (!admission_allows_queue(p, spec)) {
 		problem->field = "queue";
 		access_not_listed(problem->expected, sizeof problem->expected, p, ACCESS_QUEUES, access_queue(spec));
 	} else if (!access_has_user(p, spec->user)) {

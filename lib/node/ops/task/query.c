@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdio.h>
+#include "codec/task/rejection.h"
 #include "core/driver.h"
 #include "base/sentence.h"
 #include "node/ops/flow/after_run.h"
@@ -124,6 +125,11 @@ void node_explain_task(struct dtss_node *n, struct dtss_time now, struct node_re
 				"the task has ended: skipped, because it was dropped from the workflow's latest definition");
 		else
 			explain_outcome(&out, view->state, view->cause);
+		if (spec_rejection(view->spec) != NULL) {
+			sentence_add(&out,
+				     ", because its submission was rejected after the transaction had committed: ");
+			sentence_add_data(&out, spec_rejection(view->spec));
+		}
 		explain_replaced(&out, &r->links);
 		explain_flow(&out, view->state, view->cause, &r->links);
 		if (r->links.array.count > 0) {

@@ -347,7 +347,52 @@ START_TEST(a_rejected_row_blocks_no_other)
 	postgres_sql(db, "SELECT submit('{" ARGV ", \"key\": \"k\"}')");
 	postgres_until(db, "SELECT task_id = 1 FROM outbox WHERE id = 9");
 	await_tasks();
-	assert_sql("SELECT count(*) FROM tasks", "3");
+	assert_sql("SELECT count(*) FROM tasks WHERE state <> 'failed'", "3");
+	assert_sql("SELECT count(*) FROM tasks WHERE state = 'failed'", "4");
+}
+END_TEST
+
+/* A trigger stalls the commit of the failed task, and the leader dies. By then, the row's dependency exists. */
+START_TEST(a_rejected_row_is_reported_once_after_a_failover)
+{
+	PGconn *blocker;
+	size_t leader;
+
+	begin(NULL, 2, "key_ttl_ms = 1\nlead_ms = 1000\n");
+	blocker = connect_to_schema();
+	postgres_sql(db,
+		     "CREATE FUNCTION stall() RETURNS trigger LANGUAGE plpgsql AS "
+		     "'BEGIN LOCK %s.gate; RETURN new; END'; CREATE TABLE gate(); "
+		     "CREATE TRIGGER stall BEFORE UPDATE OF processed_at ON outbox FOR EACH ROW WHEN (new.id = 1) "
+		     "EXECUTE FUNCTION stall()",
+		     h.schema);
+	leader = ha_leader(&h);
+	postgres_sql(blocker, "BEGIN; LOCK gate");
+	postgres_sql(db, "SELECT submit('{\"name\": \"bad\", \"after\": [1]}', 'arguments'), submit(" TASK ")");
+	postgres_until(db, "SELECT EXISTS (SELECT FROM pg_locks WHERE relation = 'gate'::regclass AND NOT granted)");
+	(void)ha_stop(&h, leader, SIGKILL);
+	if (_i == 1) /* The commit is lost too. */
+		postgres_sql(db, "SELECT pg_terminate_backend(pid) FROM pg_locks WHERE relation = 'gate'::regclass "
+				 "AND NOT granted");
+	postgres_sql(blocker, "COMMIT");
+	postgres_sql(db, "SELECT submit(" TASK ")");
+	await_processed();
+	await_tasks();
+	assert_sql("SELECT string_agg(state, ' ') FROM tasks WHERE name = 'bad'", "failed");
+	assert_sql("SELECT task_id IS NULL AND task ? 'after' AND payload = 'arguments' FROM submissions "
+		   "WHERE state = 'rejected'",
+		   "t");
+	PQfinish(blocker);
+}
+END_TEST
+
+START_TEST(a_deadline_counts_from_the_call)
+{
+	begin(NULL, 1, NULL);
+	postgres_sql(db, "BEGIN; SELECT submit(jsonb_build_object('start_deadline_ms', ms), 'x') "
+			 "FROM unnest('{3000000,7200000}'::int[]) AS ms; "
+			 "UPDATE outbox SET submitted_at = now() - interval '1 hour'; COMMIT");
+	postgres_until(db, "SELECT string_agg(state, ' ' ORDER BY id) = 'expired ready' FROM tasks");
 }
 END_TEST
 
@@ -386,7 +431,7 @@ START_TEST(a_full_queue_blocks_no_other)
 }
 END_TEST
 
-/* A new leader prunes at once. */
+/* A new leader prunes at once. Rows 1 and 101 are old, but have a task; rows 2 and 100 have none any more. */
 START_TEST(processed_rows_are_pruned)
 {
 	begin(NULL, 1, "queue_tasks_max = 3\n");
@@ -400,9 +445,27 @@ START_TEST(processed_rows_are_pruned)
 			 "INSERT INTO outbox (submitter, queue, processed_at, error) "
 			 "SELECT current_user::regrole, 'default', now() - days * interval '1 day', 'rejected' "
 			 "FROM unnest('{29,31}'::integer[]) AS days; "
-			 "SELECT setval('outbox_id_seq', 1000000); SELECT submit(" TASK ")");
+			 "INSERT INTO outbox (id, submitter, queue, processed_at, task_id) OVERRIDING SYSTEM VALUE "
+			 "SELECT id, current_user::regrole, 'default', now() - hours * interval '1 hour', 0 "
+			 "FROM (VALUES (2, 0), (99, 23), (100, 25)) AS removed (id, hours); "
+			 "SELECT setval('outbox_id_seq', 1000001); SELECT submit(" TASK ")");
 	ha_start(&h, 0);
-	postgres_until(db, "SELECT string_agg(id::text, ' ' ORDER BY id) = '102 103 104 1000001' FROM outbox");
+	postgres_until(db, "SELECT string_agg(id::text, ' ' ORDER BY id) = '1 99 101 102 103 104 1000002' FROM outbox");
+}
+END_TEST
+
+/* The rows of an existing task fill more than a page, and the sweep must get past them. */
+START_TEST(pruning_passes_the_rows_that_it_keeps)
+{
+	begin(NULL, 1, NULL);
+	postgres_sql(db, "SELECT submit(" TASK ")");
+	await_processed();
+	ck_assert_int_eq(ha_stop(&h, 0, SIGTERM), 0);
+	postgres_sql(db, "INSERT INTO outbox (submitter, queue, processed_at, task_id) "
+			 "SELECT current_user::regrole, 'default', now() - interval '2 days', (n <= 4500)::int "
+			 "FROM generate_series(1, 5000) AS n");
+	ha_start(&h, 0);
+	postgres_until(db, "SELECT count(*) = 4501 AND min(task_id) = 1 FROM outbox");
 }
 END_TEST
 
@@ -520,9 +583,12 @@ Suite *suite_story_sql_submit(void)
 		tcase_add_test(t, the_fields_are_those_of_the_http_api);
 		tcase_add_test(t, a_task_with_an_image_needs_no_command);
 		tcase_add_test(t, a_rejected_row_blocks_no_other);
+		tcase_add_loop_test(t, a_rejected_row_is_reported_once_after_a_failover, 0, 2);
+		tcase_add_test(t, a_deadline_counts_from_the_call);
 		tcase_add_test(t, rejections_do_not_flood_the_log);
 		tcase_add_test(t, a_full_queue_blocks_no_other);
 		tcase_add_test(t, processed_rows_are_pruned);
+		tcase_add_test(t, pruning_passes_the_rows_that_it_keeps);
 		tcase_add_test(t, a_role_needs_a_grant_and_a_queue);
 		tcase_add_test(t, a_role_stays_in_its_queues);
 	}

@@ -91,7 +91,11 @@ func TestEveryFieldArrives(t *testing.T) {
 	}
 	var rejected *dtss.RejectedError
 	if _, err := jobs.Accepted(ctx, db, conflict); !errors.As(err, &rejected) || !strings.HasPrefix(rejected.Reason, "key:") {
-		t.Errorf("a key of another task: %v", err)
+		t.Fatalf("a key of another task: %v", err)
+	}
+	failed := must(jobs.List(ctx, dtss.Filter{States: []dtss.State{dtss.Failed}, Label: "dtss:refused", LabelValue: rejected.Reason}))
+	if len(failed) != 1 {
+		t.Errorf("%d failed tasks report the rejection", len(failed))
 	}
 }
 
