@@ -303,7 +303,7 @@ struct options {
 	std::string token; /* the bearer token; "": that of DTSS_TOKEN */
 	/* After stop(), and after each handler that returns then, the server has so long to store the ends. */
 	std::uint32_t stop_wait_ms = 5000;
-	/* If true, a step fails when its attempt has already used its name. By default, it warns in the task's stderr. */
+	/* This has no effect, because a repeated step name is always an error. */
 	bool strict_steps = false;
 	std::vector<std::string> queues; /* The worker runs only tasks of these queues; empty: all queues. */
 	/* For dtsss:// and https://, set this to dtss_tls_open and link libdtss-tls. */
@@ -804,7 +804,9 @@ class step_scope
 	{
 		if (outer_ != nullptr && outer_->owner_ == owner && !own_name.empty() &&
 		    own_name.size() <= DTSS_NAME_LEN_MAX)
-			name = shortened(outer_->name + "/" + own_name);
+			parent = outer_->name;
+		if (!parent.empty())
+			name = shortened(parent + "/" + own_name);
 		innermost() = this;
 	}
 	~step_scope()
@@ -814,7 +816,8 @@ class step_scope
 	step_scope(const step_scope &) = delete;
 	step_scope &operator=(const step_scope &) = delete;
 
-	std::string name; /* including the names of the enclosing steps */
+	std::string name;   /* including the names of the enclosing steps */
+	std::string parent; /* the name of the enclosing step, or "" */
 
       private:
 	static const step_scope *&innermost()
@@ -985,11 +988,6 @@ class core
 		(void)dtss_node_slots(c->node_, dtss_now(), 0);
 		c->settle();
 		(void)c->stored_.wait_for(lock, c->stop_wait_, [c] { return c->ends_.empty(); });
-	}
-
-	bool strict_steps() const
-	{
-		return options_.strict_steps;
 	}
 
 	std::string store_identity()
@@ -1911,7 +1909,8 @@ class attempt : public detail::declinable<attempt>
 		return core_.is_parents() || core_.stopping(fence_);
 	}
 	/* What f returns, a string: it is called unless an earlier attempt of this task has done a step of that name, and recorded
-	 * before this returns. A step that f calls is stored as "name/inner". See dtss_steps(7). */
+	 * before this returns. A step that f calls is stored as "name/inner". A repeated name fails the task without further
+	 * attempts, unless the earlier call has failed. See dtss_steps(7). */
 	template <class F> std::string step(const std::string &name, F f, problem &why)
 	{
 		detail::step_scope scope(this, name);
@@ -1919,9 +1918,17 @@ class attempt : public detail::declinable<attempt>
 		int rc;
 
 		why = problem();
-		rc = core_.is_parents() ? DTSS_E_FORKED : resume(scope.name, name, value);
-		if (rc >= 0 && is_repeated(scope.name, why))
-			return std::string();
+		if (core_.is_parents()) {
+			why.set(DTSS_E_FORKED, "step " + scope.name);
+			return value;
+		}
+		if (!claim(scope.name, scope.parent)) {
+			refuse_repeated(scope.name, why);
+			return value;
+		}
+		name_guard guard = { *this, scope.name, false };
+
+		rc = resume(scope.name, name, value);
 		if (rc == 0) {
 			value = f();
 			rc = record(scope.name, value);
@@ -1930,8 +1937,7 @@ class attempt : public detail::declinable<attempt>
 			outage_ = true;
 		if (rc < 0)
 			why.set(rc, "step " + scope.name);
-		else
-			(void)use(scope.name, 1);
+		guard.has_succeeded = rc >= 0;
 		return value;
 	}
 #ifdef DTSS_EXCEPTIONS
@@ -2034,6 +2040,8 @@ class attempt : public detail::declinable<attempt>
 #else
 		handler(*this);
 #endif
+		if (!refusal_.empty())
+			fatal(refusal_);
 	}
 
 	/* Spans one request for a step or an input. If it takes a second, an outage has used up part of the timeout. */
@@ -2155,36 +2163,56 @@ class attempt : public detail::declinable<attempt>
 		rc = recall(name, value);
 		if (rc != 1)
 			return rc;
-		if (use(name, 1) > 1)
+		if (!claim(name, std::string()))
 			return 0;
 		rc = record(full, value);
 		return rc < 0 ? rc : 1;
 	}
 
-	/* Adds to the number of completed calls of a step, and returns that number. */
-	unsigned use(const std::string &name, unsigned count)
+	/* Marks the name of a step as used. Returns false if it is in use already. */
+	bool claim(const std::string &name, const std::string &parent)
 	{
 		std::lock_guard<std::mutex> lock(steps_mutex_);
 
-		return uses_[name] += count;
+		return parents_.emplace(name, parent).second;
 	}
 
-	/* Reports a step name that this attempt has used before. Returns true if that is an error. */
-	bool is_repeated(const std::string &name, problem &why)
+	/* Lets the handler call a failed step again, and with it the steps that it has called. */
+	void release(const std::string &name)
 	{
-		unsigned uses = use(name, 0);
-		std::string text = "step \"" + name +
-				   "\" was already called in this attempt, and all calls share one stored result; "
-				   "give each call its own name, for example by including its arguments";
+		std::lock_guard<std::mutex> lock(steps_mutex_);
+		std::vector<std::string> names = { name };
 
-		if (uses > 0 && core_.strict_steps()) {
-			why.set(DTSS_E_STATE);
-			why.text = text;
-		} else if (uses == 1) {
-			log("dtss: warning: " + text + "\n");
-			(void)warn(DTSS_WARNING_REPEATED_STEP, name);
+		for (std::size_t at = 0; at < names.size(); at++) {
+			parents_.erase(names[at]);
+			for (const auto &each : parents_)
+				if (!each.second.empty() && each.second == names[at])
+					names.push_back(each.first);
 		}
-		return static_cast<bool>(why);
+	}
+
+	/* Releases the name of a step that fails, also if it throws. */
+	struct name_guard {
+		attempt &owner;
+		const std::string &name;
+		bool has_succeeded;
+
+		~name_guard()
+		{
+			if (!has_succeeded)
+				owner.release(name);
+		}
+	};
+
+	/* Sets the error of a repeated step name. It fails the task, even if the handler ignores it. */
+	void refuse_repeated(const std::string &name, problem &why)
+	{
+		std::lock_guard<std::mutex> lock(steps_mutex_);
+
+		why.set(DTSS_E_STATE);
+		why.text = refusal_ = "step \"" + name +
+				      "\" was already called in this attempt, and a name has only one stored result; "
+				      "give each call its own name, for example by including its arguments";
 	}
 
 	dtss_request append_request(std::uint32_t stream, std::uint64_t offset, const std::string &data) const
@@ -2199,17 +2227,6 @@ class attempt : public detail::declinable<attempt>
 		request.u.log_append.chunk.data = data.data();
 		request.u.log_append.chunk.len = data.size();
 		return request;
-	}
-
-	void log(const std::string &text)
-	{
-		std::lock_guard<std::mutex> lock(steps_mutex_);
-		dtss_request request = append_request(DTSS_LOG_STDERR, logged_, text);
-		problem why;
-
-		core_.ask(request, detail::ignore, why, true);
-		if (!why)
-			logged_ += text.size();
 	}
 
 	/* With the core's lock. Decides the outcome, once the result is stored or is not needed. cause is EXIT or RELEASED. */
@@ -2262,8 +2279,8 @@ class attempt : public detail::declinable<attempt>
 	std::atomic<bool> unscoped_{ false };           /* data 0.2: the recorded steps have no enclosing names. */
 	std::mutex steps_mutex_;                        /* protects the next three */
 	std::map<std::uint32_t, std::string> warnings_; /* the detail of each reason */
-	std::map<std::string, unsigned> uses_;
-	std::uint64_t logged_ = 0;
+	std::map<std::string, std::string> parents_;    /* the enclosing step of each step that runs or has succeeded */
+	std::string refusal_;                           /* the error of a repeated step name */
 	std::mutex book_mutex_;       /* protects the next three, and is taken before the core's lock */
 	std::string book_;            /* the completed steps of this and earlier attempts, encoded */
 	std::size_t book_stored_ = 0; /* the bytes of those that this attempt has stored */

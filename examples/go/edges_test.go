@@ -20,9 +20,8 @@ func newStore(t *testing.T) string {
 }
 
 // runTwice runs f as a task that has two attempts, and returns the task's result and its last attempt's stderr.
-func runTwice(t *testing.T, o Options, f func(ctx context.Context, a *Attempt) (string, error)) (string, string, error) {
+func runTwice(t *testing.T, f func(ctx context.Context, a *Attempt) (string, error)) (string, string, error) {
 	ctx, j := join(t, newStore(t))
-	j.options.StrictSteps = o.StrictSteps
 	go j.Work(ctx, 1, func(ctx context.Context, a *Attempt) ([]byte, error) {
 		text, err := f(ctx, a)
 		return []byte(text), err
@@ -45,7 +44,7 @@ var errOnce = errors.New("the first attempt fails")
 
 func TestNestedStepsAreScopedByTheirParent(t *testing.T) {
 	long := strings.Repeat("é", 127)
-	got, log, err := runTwice(t, Options{}, func(ctx context.Context, a *Attempt) (string, error) {
+	got, log, err := runTwice(t, func(ctx context.Context, a *Attempt) (string, error) {
 		seller, _ := payWithin(ctx, "seller", "seller")
 		if a.Number == 1 {
 			return "", errOnce
@@ -60,7 +59,7 @@ func TestNestedStepsAreScopedByTheirParent(t *testing.T) {
 }
 
 func TestANestedStepDoesNotGetTheResultOfATopLevelStep(t *testing.T) {
-	got, _, err := runTwice(t, Options{}, func(ctx context.Context, a *Attempt) (string, error) {
+	got, _, err := runTwice(t, func(ctx context.Context, a *Attempt) (string, error) {
 		if a.Number == 1 {
 			pay(ctx, "courier")
 			return "", errOnce
@@ -73,7 +72,7 @@ func TestANestedStepDoesNotGetTheResultOfATopLevelStep(t *testing.T) {
 }
 
 func TestANestedStepOfRelease02Resumes(t *testing.T) {
-	got, _, err := runTwice(t, Options{}, func(ctx context.Context, a *Attempt) (string, error) {
+	got, _, err := runTwice(t, func(ctx context.Context, a *Attempt) (string, error) {
 		if a.Number == 1 {
 			a.record(ctx, "pay", []byte(`"paid by 0.2"`))
 			return "", errOnce
@@ -89,7 +88,7 @@ func TestANestedStepOfRelease02Resumes(t *testing.T) {
 
 // Both outer steps are running when their inner steps start, each in yet another goroutine.
 func TestConcurrentStepsKeepTheirOwnScopes(t *testing.T) {
-	got, _, err := runTwice(t, Options{}, func(ctx context.Context, a *Attempt) (string, error) {
+	got, _, err := runTwice(t, func(ctx context.Context, a *Attempt) (string, error) {
 		var started, done sync.WaitGroup
 		started.Add(2)
 		done.Add(2)
@@ -115,22 +114,42 @@ func TestConcurrentStepsKeepTheirOwnScopes(t *testing.T) {
 	}
 }
 
-func TestARepeatedStepNameIsReported(t *testing.T) {
-	twice := func(ctx context.Context, a *Attempt) (string, error) {
-		Step(ctx, "pay", func() (string, error) { return "", errOnce }) // A failed call does not use up the name.
-		pay(ctx, "a")
-		return pay(ctx, "b")
+func TestARepeatedStepNameIsFatalEvenIfItsErrorIsIgnored(t *testing.T) {
+	var charged []string
+	attempts := 0
+	_, _, err := runTwice(t, func(ctx context.Context, a *Attempt) (string, error) {
+		attempts++
+		for _, who := range []string{"a", "b", "c"} {
+			Step(ctx, "charge", func() (int, error) { charged = append(charged, who); return 0, nil })
+		}
+		return "done", nil
+	})
+	if err == nil || !strings.Contains(err.Error(), `step "charge" was already`) || attempts != 1 || len(charged) != 1 {
+		t.Error(err, attempts, charged)
 	}
-	if got, log, err := runTwice(t, Options{}, twice); got != "paid a" || strings.Count(log, `step "pay"`) != 1 || err != nil {
+}
+
+func TestAFailedStepCanBeCalledAgainWithItsNestedSteps(t *testing.T) {
+	payments := 0
+	got, log, err := runTwice(t, func(ctx context.Context, a *Attempt) (text string, err error) {
+		for _, failure := range []error{errOnce, nil} {
+			text, err = Step(ctx, "order", func() (string, error) {
+				paid, err := Step(ctx, "pay", func() (int, error) { payments++; return payments, nil })
+				if err != nil {
+					return "", err
+				}
+				return fmt.Sprint(paid, a.Number), failure
+			})
+		}
+		return text, err
+	})
+	if got != "1 1" || log != "" || err != nil {
 		t.Error(got, log, err)
-	}
-	if _, _, err := runTwice(t, Options{StrictSteps: true}, twice); err == nil || !strings.Contains(err.Error(), `step "pay"`) {
-		t.Error(err)
 	}
 }
 
 func TestANulDoesNotTruncateTheError(t *testing.T) {
-	_, _, err := runTwice(t, Options{}, func(context.Context, *Attempt) (string, error) { return "", errors.New("a\x00b") })
+	_, _, err := runTwice(t, func(context.Context, *Attempt) (string, error) { return "", errors.New("a\x00b") })
 	var failed *TaskError
 	if !errors.As(err, &failed) || failed.Detail != `a\x00b` {
 		t.Error(err)
@@ -139,7 +158,7 @@ func TestANulDoesNotTruncateTheError(t *testing.T) {
 
 func TestAPanicFailsTheAttempt(t *testing.T) {
 	attempts := 0
-	_, log, err := runTwice(t, Options{}, func(ctx context.Context, a *Attempt) (string, error) {
+	_, log, err := runTwice(t, func(ctx context.Context, a *Attempt) (string, error) {
 		attempts++
 		return Step(ctx, "inner", func() (string, error) { panic("out of stock") })
 	})

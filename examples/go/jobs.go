@@ -51,8 +51,7 @@ type Options struct {
 	// Strict sets Task.Strict for every task that this client submits or schedules.
 	Strict bool
 
-	// StrictSteps makes Step return an error when an attempt uses a step name a second time. By default, Step returns the
-	// first call's result, and the attempt gets the warning repeated_step.
+	// StrictSteps has no effect, because a repeated step name is always an error.
 	StrictSteps bool
 
 	// Middleware wraps the handler of Work. The first element is the outermost.

@@ -15,9 +15,11 @@ import (
 // A scope tracks the steps of one attempt: which are running, and which names have been used.
 type scope struct {
 	mu      sync.Mutex
-	running map[string]string // the innermost running step of each goroutine
-	uses    map[string]int    // calls of each step, except those that failed
-	txs     sync.Map          // the rowQuery of each running step's last SubmitTx
+	running map[string]string   // the innermost running step of each goroutine
+	used    map[string]bool     // the steps that are running or have succeeded
+	inner   map[string][]string // the steps that each step has called
+	refusal error               // It fails the attempt, even if the handler ignores it.
+	txs     sync.Map            // the rowQuery of each running step's last SubmitTx
 }
 
 type stepKey struct{}
@@ -37,7 +39,7 @@ func (s *scope) enter(ctx context.Context, name string) (full string, leave func
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.running == nil {
-		s.running, s.uses = map[string]string{}, map[string]int{}
+		s.running, s.used, s.inner = map[string]string{}, map[string]bool{}, map[string][]string{}
 	}
 	outer := s.running[id]
 	parent := outer
@@ -46,6 +48,9 @@ func (s *scope) enter(ctx context.Context, name string) (full string, leave func
 	}
 	full = nested(parent, name)
 	s.running[id] = full
+	if parent != "" {
+		s.inner[parent] = append(s.inner[parent], full)
+	}
 	return full, func() {
 		s.mu.Lock()
 		defer s.mu.Unlock()
@@ -64,12 +69,39 @@ func (s *scope) noteTx(tx rowQuery) {
 	}
 }
 
-// use adds change to the number of uses of a name, and returns the new number.
-func (s *scope) use(name string, change int) int {
+// claim marks a name as used. It returns false if the name is in use already.
+func (s *scope) claim(name string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.uses[name] += change
-	return s.uses[name]
+	isFree := !s.used[name]
+	s.used[name] = true
+	return isFree
+}
+
+// release lets the handler call a failed step again, and with it the steps that it has called.
+func (s *scope) release(name string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for names := []string{name}; len(names) > 0; names = names[1:] {
+		names = append(names, s.inner[names[0]]...)
+		delete(s.used, names[0])
+		delete(s.inner, names[0])
+	}
+}
+
+// refuse makes err the outcome of the attempt, and returns it.
+func (s *scope) refuse(err error) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.refusal = err
+	return err
+}
+
+// refused returns the error that was passed to refuse, or nil.
+func (s *scope) refused() error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.refusal
 }
 
 // nested joins two step names. A name that would be too long ends in a checksum.

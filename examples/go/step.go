@@ -5,7 +5,6 @@ package dtss
 import (
 	"bytes"
 	"context"
-	"fmt"
 	"sync"
 )
 
@@ -13,8 +12,10 @@ const (
 	stepFormat   = 1
 	stepHeadSize = 3   // format, length of the value
 	scopedMark   = ' ' // follows the JSON value of a step that was stored under its full name
-	repeatedStep = "step %q was already called in this attempt, and all calls share one stored result; " +
+	repeatedStep = "step %q was already called in this attempt, and a name has only one stored result; " +
 		"give each call its own name, for example by including its arguments"
+	uncommittedTask = "step %q cannot be stored: it has submitted a task in a transaction that is still open, " +
+		"and a rollback would lose that task; commit inside the step, or submit outside it"
 )
 
 // A book has the steps that are done, as in man page dtss_steps(7):
@@ -31,6 +32,9 @@ type attemptKey struct{}
 
 // Step calls f, stores its result as JSON, and returns the result. If an earlier attempt of the task already stored a step
 // with this name, Step returns the stored result without calling f.
+//
+// Each call needs its own name, unless the earlier call has failed. A repeated name fails the task without further attempts,
+// even if the handler ignores the error.
 //
 // A step that f calls is stored as "name/inner", so it differs from a step of the same name elsewhere. If f starts goroutines
 // that call steps, use StepContext.
@@ -52,14 +56,23 @@ func StepContext[T any](ctx context.Context, name string, f func(context.Context
 	}
 	full, leave := a.scope.enter(ctx, name)
 	defer leave()
-	if uses := a.scope.use(full, 1); uses > 1 && a.jobs != nil && a.jobs.options.StrictSteps {
-		return value, fail(-8, repeatedStep, full)
-	} else if uses == 2 {
-		a.log(ctx, fmt.Sprintf("dtss: warning: "+repeatedStep+"\n", full))
-		if a.jobs != nil {
-			_ = a.Warn("repeated_step", fmt.Sprintf("%.20s", full))
-		}
+	if !a.scope.claim(full) {
+		return value, a.scope.refuse(Fatal(fail(ErrState.Code, repeatedStep, full)))
 	}
+	completed := false
+	defer func() { // f may panic.
+		if !completed {
+			a.scope.release(full)
+		}
+	}()
+	value, err := runStep(ctx, a, full, name, f)
+	completed = err == nil
+	return value, err
+}
+
+// runStep returns the stored result of a step, or calls f and stores its result.
+func runStep[T any](ctx context.Context, a *Attempt, full, name string, f func(context.Context) (T, error)) (T, error) {
+	var value T
 	done, err := a.resume(ctx, full, name)
 	if err == nil && done != nil {
 		if err := a.decodeStep(done, &value); err != nil {
@@ -72,11 +85,9 @@ func StepContext[T any](ctx context.Context, name string, f func(context.Context
 	}
 	// A finished transaction fails the query without reaching the database.
 	if tx, ok := a.scope.txs.LoadAndDelete(full); ok && err == nil && tx.(rowQuery)(ctx, "SELECT 1", nil, new(int)) == nil {
-		warnOnce("a step of the task %q has submitted a task in a transaction that is still open; after a rollback, a retry "+
-			"skips the step and that task is lost; commit inside the step, or submit outside it", a.Name)
+		return value, Fatal(fail(ErrState.Code, uncommittedTask, full))
 	}
 	if err != nil {
-		a.scope.use(full, -1)
 		return value, err
 	}
 	text, err := encodeStep(value)
@@ -102,7 +113,7 @@ func (a *Attempt) resume(ctx context.Context, full, name string) ([]byte, error)
 		return done, err
 	}
 	old, err := a.recall(ctx, name)
-	if err != nil || len(old) == 0 || old[len(old)-1] == scopedMark || a.scope.use(name, 1) > 1 || done != nil {
+	if err != nil || len(old) == 0 || old[len(old)-1] == scopedMark || !a.scope.claim(name) || done != nil {
 		return done, err
 	}
 	return old, a.record(ctx, full, old)

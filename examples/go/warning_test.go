@@ -63,12 +63,13 @@ func TestScheduleWithoutZone(t *testing.T) {
 	}
 }
 
-func TestRepeatedStepIsStored(t *testing.T) {
+func TestAWarningOfAHandlerIsStored(t *testing.T) {
 	ctx, j := join(t, filepath.Join(t.TempDir(), "jobs.db"))
 	go j.Work(ctx, 1, func(ctx context.Context, a *Attempt) ([]byte, error) {
-		Step(ctx, "pay; (a)", func() (int, error) { return 1, nil })
-		Step(ctx, a.Name, func() (int, error) { return 2, nil })
-		return []byte("done"), nil
+		if a.Name == "other" {
+			return nil, nil
+		}
+		return []byte("done"), a.Warn("ignored_field", a.Name)
 	})
 	for _, c := range []struct {
 		task     Task
@@ -77,7 +78,7 @@ func TestRepeatedStepIsStored(t *testing.T) {
 	}{
 		{Task{Name: "pay; (a)"}, Succeeded, 1},
 		{Task{Name: "pay; (a)", Strict: true}, Failed, 1},
-		{Task{Name: "pay; (a)", Strict: true, Allow: []string{"repeated_step"}}, Succeeded, 0},
+		{Task{Name: "pay; (a)", Strict: true, Allow: []string{"ignored_field"}}, Succeeded, 0},
 		{Task{Name: "other", Strict: true}, Succeeded, 0},
 	} {
 		id := submit(ctx, t, j, c.task)
@@ -88,7 +89,7 @@ func TestRepeatedStepIsStored(t *testing.T) {
 			t.Fatalf("%v, %+v", err, info)
 		}
 		for _, w := range info.Warnings {
-			if w.Code != "repeated_step" || w.Subject != "attempt" || !strings.Contains(w.Message, `"pay? (a)"`) {
+			if w.Code != "ignored_field" || w.Subject != "attempt" || !strings.Contains(w.Message, "pay? (a)") {
 				t.Error(w)
 			}
 		}

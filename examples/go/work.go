@@ -316,6 +316,9 @@ func (a *Attempt) call(ctx context.Context, handle Handler, finish func([]byte, 
 			f = describe(fmt.Errorf("panic%s: %v", where, value))
 			a.log(ctx, fmt.Sprintf("%s\n\n%s", f.message, debug.Stack()))
 		}
+		if refusal := a.scope.refused(); refusal != nil {
+			f = describe(refusal)
+		}
 		finish(result, f)
 	}()
 	if result, err = handle(ctx, a); err == nil && len(result) > resultMax {

@@ -196,3 +196,15 @@ func TestRecordReportsDuplicatesAndTakesManyTasksOfATransaction(t *testing.T) {
 		t.Errorf("%d tasks were recorded", n)
 	}
 }
+
+func TestARepeatedStepNameFailsTheTask(t *testing.T) {
+	job := dtsstest.New(func(ctx context.Context, _ *dtss.Attempt) ([]byte, error) {
+		for i := 0; i < 3; i++ {
+			dtss.Step(ctx, "charge", func() (int, error) { return i, nil })
+		}
+		return nil, nil
+	}, dtss.Task{Attempts: 3})
+	if last := job.Run(context.Background()); last.State != dtss.Failed || len(job.Results) != 1 {
+		t.Error(job.Results)
+	}
+}

@@ -117,7 +117,10 @@ func uniqueKeys() {
 
 func twice(ctx context.Context, n int) (int, error) {
 	first := must(dtss.Step(ctx, "add", func() (int, error) { return n, nil }))
-	return dtss.Step(ctx, "add", func() (int, error) { return first + 1, nil })
+	if err := dtss.Current(ctx).Warn("ignored_field", "add"); err != nil {
+		return 0, err
+	}
+	return dtss.Step(ctx, "again", func() (int, error) { return first + 1, nil })
 }
 
 func repeatedSteps() {
@@ -127,7 +130,7 @@ func repeatedSteps() {
 	defer jobs.Close()
 
 	defer work(jobs, 1, dtss.Func(twice))()
-	for _, task := range []dtss.Task{{}, {Allow: []string{"repeated_step"}}, {Strict: true, Key: "strict"}} {
+	for _, task := range []dtss.Task{{}, {Allow: []string{"ignored_field"}}, {Strict: true, Key: "strict"}} {
 		task.Name, task.Payload = "twice", []byte("1")
 		id := must(jobs.Submit(ctx, task))[0]
 		must(jobs.Wait(ctx, id))

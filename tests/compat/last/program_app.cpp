@@ -163,7 +163,8 @@ static void reopened_file()
 static std::string twice(dtss::attempt &a)
 {
 	a.step("copy", [&a] { return a.payload(); });
-	return a.step("copy", [] { return std::string("second"); });
+	a.warn(DTSS_WARNING_IGNORED_FIELD, "copy");
+	return a.step("again", [&a] { return a.payload(); });
 }
 
 static std::string exclaim(dtss::attempt &a)

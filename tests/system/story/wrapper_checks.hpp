@@ -69,20 +69,27 @@ inline void steps_of_0_2(dtss::node &jobs, const std::string &)
 	std::cout << jobs.result(jobs.submit(with_attempts(2))) << "\n";
 }
 
+/* The handler ignores the error of the repeated name. Before that, it repeats a failed step, which is correct. */
 inline void repeated_step(dtss::node &jobs, const std::string &)
 {
-	auto twice = [](dtss::attempt &a) { return pay(a, "a"), pay(a, "b"); };
-	dtss::options options;
+	jobs.work(1, [](dtss::attempt &a) {
+		for (const std::string who : { "fails", "a", "b" }) {
+			const auto order = [&] {
+				const std::string receipt = pay(a, "once");
 
-	jobs.work(1, twice);
-	std::cout << jobs.result(jobs.submit(dtss::task())) << std::endl;
-	if (std::system("$DTSS_BUILD/dtss --path jobs.db logs --stderr 1 | grep -c 'step \"pay\" was already'") != 0)
-		std::exit(1);
-	options.strict_steps = true;
-	dtss::node strict = dtss::open(nullptr, options);
+				if (who == "fails")
+					throw std::runtime_error("no stock");
+				return receipt + " for " + who;
+			};
 
-	strict.work(1, twice);
-	std::cout << dtss_task_state_name(strict.wait(strict.submit(dtss::task())).state) << "\n";
+			try {
+				std::cout << a.step("order", order) << "\n";
+			} catch (const std::exception &e) {
+				std::cout << std::string(e.what()).substr(0, 24) << "\n";
+			}
+		}
+	});
+	std::cout << dtss_task_state_name(jobs.wait(jobs.submit(with_attempts(3))).state) << "\n";
 }
 
 inline void warnings(dtss::node &, const std::string &path)
@@ -103,7 +110,7 @@ inline void warnings(dtss::node &, const std::string &path)
 	std::cout << "refused: " << why.reason << "\n";
 	task.allow = DTSS_WARNING_BIT(DTSS_WARNING_LOWER_LIMIT);
 	jobs.submit(task);
-	jobs.work(1, [](dtss::attempt &a) { return pay(a, "a"), pay(a, "b"); });
+	jobs.work(1, [](dtss::attempt &a) { a.warn(DTSS_WARNING_IGNORED_FIELD, "dry_run"); });
 	for (std::uint64_t id : { 1, 3 }) {
 		const dtss::outcome end = jobs.wait(id);
 

@@ -185,8 +185,8 @@ static const struct {
 } cpp_checks[] = {
 	{ "nested_steps", "paid seller, paid courier, paid bank\n" },
 	{ "steps_of_0_2", "paid by 0.2, paid bank\n" },
-	{ "repeated_step", "paid a\n1\nfailed\n" },
-	{ "warnings", "lower_limit\nrefused: lower_limit\nsucceeded repeated_step\nstrict repeated_step\n" },
+	{ "repeated_step", "no stock\npaid once for a\nstep \"order\" was already\nfailed\n" },
+	{ "warnings", "lower_limit\nrefused: lower_limit\nsucceeded ignored_field\nstrict ignored_field\n" },
 	{ "own_warning", "stored: task 1 ran without dry_run\n" },
 	{ "different_handlers", "40\n" },
 	{ "retried_task", "first second\nfailed\n" },
