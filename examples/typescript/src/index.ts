@@ -3,6 +3,7 @@ import { randomUUID } from "node:crypto";
 import { jobPath, send } from "./api.js";
 import type { AnyHandler } from "./attempt.js";
 import { Batcher, mayShare } from "./batch.js";
+import { isOrdinaryObject } from "./fields.js";
 import type { Job, Progress } from "./job.js";
 import { checkLossless } from "./lossless.js";
 import { restored } from "./results.js";
@@ -56,7 +57,10 @@ export interface SubmitOptions extends TaskOptions {
 }
 
 export interface BatchOptions extends SubmitOptions {
-  /** The options of each job, in the order of the list. A field replaces the shared one, unless it is undefined. */
+  /**
+   * The options of each job, in the order of the list. A field replaces the shared one, unless it is undefined. The keys of
+   * `concurrency` and `rate` are merged with the shared ones.
+   */
   perJob?: readonly (TaskOptions | undefined)[];
 }
 
@@ -136,7 +140,7 @@ export class Client<Jobs = Record<string, (args: unknown) => unknown>> {
     checkLossless("options", shared);
     const tasks = list.map((args, i) => {
       checkLossless(`perJob[${i}]`, perJob?.[i]);
-      return { ...shared, ...defined(perJob?.[i]), handler, ...encode("args", args, `list[${i}]`) };
+      return { ...merged(shared, perJob?.[i]), handler, ...encode("args", args, `list[${i}]`) };
     });
     if (!tasks.length) return [];
     return (await this.store<{ tasks: { id: number }[] }>("/tasks", tasks, wait, submitter)).tasks.map((task) => task.id);
@@ -218,6 +222,17 @@ export class Client<Jobs = Record<string, (args: unknown) => unknown>> {
   }
 }
 
-function defined(options?: TaskOptions): TaskOptions {
-  return Object.fromEntries(Object.entries(options ?? {}).filter(([, value]) => value !== undefined));
+/** Return the options of one job of a batch. Its own limits must not exempt it from the shared ones. */
+function merged(shared: TaskOptions, own?: TaskOptions): TaskOptions {
+  if (!own) return shared;
+  const options = { ...shared, ...defined(own) };
+  for (const limits of ["concurrency", "rate"]) {
+    if (isOrdinaryObject(shared[limits]) && isOrdinaryObject(own[limits]))
+      options[limits] = { ...(shared[limits] as object), ...defined(own[limits] as object) };
+  }
+  return options;
+}
+
+function defined(options: object): TaskOptions {
+  return Object.fromEntries(Object.entries(options).filter(([, value]) => value !== undefined));
 }

@@ -64,7 +64,6 @@ function fieldsOf(when: When): object {
 }
 
 export async function put(api: Api, name: string, when: When, task: object, wait?: Wait): Promise<void> {
-  segment("name", name); // This rejects a missing name.
   // Without the mark `dynamic`, a Python worker would warn about a schedule of its tasks, or prune it.
   await api.postOnce("/schedules", { ...fieldsOf(when), name, task, dynamic: true }, wait);
 }

@@ -134,6 +134,7 @@ export class Worker implements Host {
     if (!Number.isInteger(prefetch) || prefetch < 0 || prefetch > LEASES_MAX)
       throw new RangeError(`prefetch: expected an integer, 0..1000, not ${prefetch}`);
     if (!(graceMs >= 0 && graceMs <= 86_400_000)) throw new RangeError(`graceMs: expected 0..86400000, not ${graceMs}`);
+    if (queues?.length === 0) throw new TypeError("queues: expected at least one queue; omit it to serve all");
     const signatures = Object.keys(handlers).filter((signature) => handlers[signature] !== undefined);
     for (const signature of signatures) this.handlers.set(signature.split("(")[0], checked(signature, handlers[signature]));
     this.identity = { worker: `${name}~${randomBytes(4).toString("hex")}`, handlers: signatures, queues, tags };

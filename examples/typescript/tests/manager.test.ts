@@ -236,3 +236,10 @@ scenario("submitMany takes options for each job", async (t) => {
   assert.deepEqual(await Promise.all(submitted.map(async (id) => (await client.info(id)).queue)), ["a", "q", "q"]);
   await assert.rejects(client.submitMany("any", [1, 2], { perJob: [{}] }), /each of the 2 jobs/);
 });
+
+scenario("a job's own limits are merged with those of its batch", async (t) => {
+  const { client } = await setUp(t), perJob = [{ concurrency: { "user:a": 1, db: 2 }, rate: { mail: "1/s" } }];
+  const [id] = await client.submitMany("any", [1], { concurrency: { ledger: 1, db: 9 }, rate: { api: "5/s" }, perJob });
+  const { concurrency, rate } = await client.info(id);
+  assert.deepEqual([concurrency, rate], [{ ledger: 1, db: 2, "user:a": 1 }, { api: "5/s", mail: "1/s" }]);
+});

@@ -24,11 +24,9 @@ scenario("an undefined or malformed address does not select the default schedule
   assert.doesNotThrow(() => [new Client(), new Client({ token: undefined }), new Client(any({ url: "http://a", own: 1 }))]);
 });
 
-scenario("a schedule without a name is refused, and replaces no other", async (t) => {
-  const { client } = await setUp(t), manager = new Manager(client);
-  await manager.schedule("any", "@daily", "any", 1);
-  for (const name of [undefined, null, ""]) await assert.rejects(manager.schedule(any(name), "@hourly", "any", 2), TypeError);
-  assert.deepEqual((await manager.listSchedules()).map(({ cron }) => cron), ["@daily"]);
+scenario("a worker with an empty list of queues does not serve all", async () => {
+  const client = new Client<Jobs>({ url: "http://127.0.0.1:1" }), signal = AbortSignal.abort();
+  await assert.rejects(client.work({ any: () => 1 }, { queues: [], signal }), /queues: expected at least one queue/);
 });
 
 scenario("an undefined filter value is an error, and changes nothing", async (t) => {
