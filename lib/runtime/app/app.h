@@ -82,6 +82,7 @@ struct app_call {
 	uint64_t task, culprit, retried_by, conflict, cursor;
 	uint32_t state;
 	struct dtss_task_spec *spec; /* to submit */
+	struct dtss_submitter submitter;
 	size_t spec_bytes;
 	struct hub_warnings *warnings; /* about the submission */
 	struct hub_ask ask;
@@ -157,6 +158,7 @@ struct dtss_app {
 struct app_spec {
 	struct dtss_task_spec spec;
 	struct dtss_after *after;
+	uint64_t detach; /* the option of that name */
 };
 
 /* open.c. Every function of the API calls app_enter(), and after its success app_leave(), which returns rc. */
@@ -179,6 +181,8 @@ void app_options_drop(const struct dtss_app_options *options);
 int app_refused(struct dtss_app *app, int error, uint64_t task, const char *message);
 /* The same with the hub's lock. The text goes to ret_text, which has DTSS_APP_ERROR_MAX bytes. */
 void app_describe_error(struct dtss_app *app, int error, uint64_t task, const char *message, char *ret_text);
+/* Appends the fix, in the terms of this API, to the hub's message about a refusal. message has HUB_MESSAGE_MAX bytes. */
+void app_advise(uint32_t reason, char *message);
 void app_describe_job(const struct hub_task *task, const char *name, char *ret_text);
 int app_check_name(const char *name, const char *argument);
 int app_check_timeout(int timeout_ms, const char *argument);
@@ -215,6 +219,8 @@ int app_check_cycle(const struct dtss_job *job, uint64_t task);
 int app_check_deadlock(struct dtss_app *app, struct app_waiter *waiter);
 
 /* worker.c */
+/* Names the calling thread's job, if it came from the app's store. detach is the option of the submission. */
+struct dtss_submitter app_submitter(const struct dtss_app *app, uint64_t detach);
 struct dtss_job *app_current_job(const struct dtss_app *app); /* whose handler the calling thread runs, or NULL */
 /* Returns error. If it is an outage, a failure of this job, which may be NULL, will use no retry. */
 int app_job_note(struct dtss_job *job, int error);

@@ -40,14 +40,16 @@ static int events_begin(struct dtss_app *app, struct app_call *call, void *user)
 	return rc;
 }
 
-static int events_submit(struct dtss_app *app, const struct dtss_task_spec *spec, void *user)
+static int events_submit(struct dtss_app *app, const struct app_spec *made, void *user)
 {
+	const struct dtss_task_spec *spec = &made->spec;
 	struct app_call *call = app_call_new(app, DTSS_APP_SUBMITTED, 0);
 
 	if (call == NULL || hub_spec_copy(spec, &call->spec) < 0) {
 		free(call);
 		return app_no_memory();
 	}
+	call->submitter = app_submitter(app, made->detach);
 	call->spec_bytes = dtss_spec_encode(spec, NULL, 0);
 	return events_begin(app, call, user);
 }
@@ -63,7 +65,7 @@ int dtss_app_submit_async(struct dtss_app *app, const char *name, const void *pa
 		return rc;
 	rc = app_spec_make(&made, &job);
 	if (rc == 0)
-		rc = events_submit(app, &made.spec, user);
+		rc = events_submit(app, &made, user);
 	free(made.after);
 	return app_leave(app, rc);
 }

@@ -57,6 +57,12 @@ void app_describe_error(struct dtss_app *app, int error, uint64_t task, const ch
 			       why);
 }
 
+void app_advise(uint32_t reason, char *message)
+{
+	if (reason == DTSS_REASON_SUBMITS_ITSELF)
+		strncat(message, "; to run it again, call dtss_job_snooze()", HUB_MESSAGE_MAX - 1 - strlen(message));
+}
+
 int app_refused(struct dtss_app *app, int error, uint64_t task, const char *message)
 {
 	char text[DTSS_APP_ERROR_MAX];

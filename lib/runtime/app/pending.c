@@ -304,6 +304,7 @@ static void pending_answered(struct hub_ask *ask)
 	app->in_flight--;
 	if (list == NULL) {
 		call->reason = call->event.error == ask->result ? ask->reason : call->reason;
+		app_advise(ask->reason, app->hub_message);
 		pending_describe(call);
 		unwanted = pending_deliver(app, call);
 	} else {
@@ -336,6 +337,7 @@ static void pending_begin(struct dtss_app *app, struct app_call *call)
 		ask->request.type = DTSS_REQUEST_SUBMIT;
 		ask->request.u.submit.specs = call->spec;
 		ask->request.u.submit.count = 1;
+		ask->request.submitter = call->submitter;
 		ask->warnings = &call->warnings;
 	} else if (call->phase == APP_FIND) {
 		ask->request.type = DTSS_REQUEST_FIND;

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdlib.h>
 #include <string.h>
-#include "codec/request.h"
 #include "runtime/app/app.h"
 #include "runtime/app/schedule_names.h"
 
@@ -24,6 +23,8 @@ static int submit_check_options(const struct dtss_job_options *options)
 	if (options->lost_max > DTSS_ATTEMPTS_MAX)
 		return app_fail(DTSS_E_TOO_BIG, "options.lost_max is %" PRIu64 "; expected at most %d",
 				options->lost_max, DTSS_ATTEMPTS_MAX);
+	if (options->detach > 1)
+		return app_fail(DTSS_E_INVALID, "options.detach must be 0 or 1");
 	if (options->backoff_ms > DTSS_DURATION_MS_MAX || options->backoff_max_ms > DTSS_DURATION_MS_MAX)
 		return app_fail(DTSS_E_TOO_BIG, "options.%s must be at most a year",
 				options->backoff_ms > DTSS_DURATION_MS_MAX ? "backoff_ms" : "backoff_max_ms");
@@ -85,6 +86,7 @@ int app_spec_make(struct app_spec *ret, const struct dtss_job_request *job)
 	    (rc = submit_check_options(&options)) < 0 ||
 	    (rc = app_import(&ret->spec, sizeof ret->spec, options.spec, "options.spec")) < 0)
 		return rc;
+	ret->detach = options.detach;
 	if (options.after_count > 0 && (ret->after = calloc(options.after_count, sizeof *ret->after)) == NULL)
 		return app_no_memory();
 	for (size_t i = 0; i < options.after_count; i++)
@@ -116,7 +118,7 @@ static void submit_keep(struct hub_ask *ask, const struct dtss_answer *answer)
 	result->known = answer->u.submit.known[0];
 }
 
-static int submit_specs(struct dtss_app *app, const struct dtss_task_spec *specs, size_t count, dtss_task_id *ret_ids)
+static int submit_specs(struct dtss_app *app, const struct dtss_task_spec *specs, size_t count, uint64_t detach, dtss_task_id *ret_ids)
 {
 	char message[HUB_MESSAGE_MAX];
 	struct dtss_job *job = app_current_job(app);
@@ -127,13 +129,11 @@ static int submit_specs(struct dtss_app *app, const struct dtss_task_spec *specs
 
 	ask.request.u.submit.specs = specs;
 	ask.request.u.submit.count = count;
+	ask.request.submitter = app_submitter(app, detach);
 	rc = hub_ask(app->hub, &ask, DTSS_REQUEST_SUBMIT);
-	/* Only the repetition is marked, so the allowance of running jobs is used only when the store is full. */
-	if (job != NULL && rc == DTSS_E_FULL && ask.reason == DTSS_REASON_STORE_FULL) {
-		ask.request.reserved = REQUEST_FOLLOW_UP;
-		rc = hub_ask(app->hub, &ask, DTSS_REQUEST_SUBMIT);
-		job->lacks_room |= rc == DTSS_E_FULL && ask.reason == DTSS_REASON_STORE_FULL;
-	}
+	if (job != NULL && rc == DTSS_E_FULL && ask.reason == DTSS_REASON_STORE_FULL)
+		job->lacks_room = 1;
+	app_advise(ask.reason, message);
 	app_warnings_set(warnings);
 	if (rc == DTSS_E_CLOSED)
 		return app_fail(rc, "the app was closed during the submission, which may have been stored");
@@ -156,7 +156,7 @@ int dtss_app_submit(struct dtss_app *app, const char *name, const void *payload,
 		return rc;
 	rc = app_spec_make(&made, &job);
 	if (rc == 0)
-		rc = submit_specs(app, &made.spec, 1, ret_id);
+		rc = submit_specs(app, &made.spec, 1, made.detach, ret_id);
 	free(made.after);
 	return app_leave(app, rc);
 }
@@ -165,6 +165,7 @@ static int submit_batch(struct dtss_app *app, const struct dtss_job_request *job
 {
 	struct dtss_task_spec *specs = calloc(count, sizeof *specs);
 	void **blocks = calloc(count, sizeof *blocks);
+	uint64_t detach = 0;
 	int rc = 0;
 
 	if (specs == NULL || blocks == NULL) {
@@ -177,13 +178,17 @@ static int submit_batch(struct dtss_app *app, const struct dtss_job_request *job
 
 		rc = app_spec_make(&made, &jobs[i]);
 		blocks[i] = made.after;
-		if (rc == 0)
-			specs[i] = made.spec;
-		else
+		if (rc == 0 && i > 0 && made.detach != detach)
+			rc = app_fail(DTSS_E_INVALID, "options.detach must be the same for all jobs of one call");
+		if (rc < 0) {
 			rc = app_fail(rc, "jobs[%zu]: %s", i, dtss_app_error());
+		} else {
+			specs[i] = made.spec;
+			detach = made.detach;
+		}
 	}
 	if (rc == 0)
-		rc = submit_specs(app, specs, count, ret_ids);
+		rc = submit_specs(app, specs, count, detach, ret_ids);
 	for (size_t i = 0; i < count; i++)
 		free(blocks[i]);
 	free(specs);

@@ -22,6 +22,23 @@ struct dtss_job *app_current_job(const struct dtss_app *app)
 	return app_thread_job != NULL && app_thread_job->app == app ? app_thread_job : NULL;
 }
 
+static int app_shares_store(const struct dtss_app *a, const struct dtss_app *b)
+{
+	return a->address != NULL && b->address != NULL && strcmp(a->address, b->address) == 0;
+}
+
+struct dtss_submitter app_submitter(const struct dtss_app *app, uint64_t detach)
+{
+	const struct dtss_job *job = app_thread_job;
+	struct dtss_submitter submitter = { .detach = detach };
+
+	if (job != NULL && (job->app == app || app_shares_store(job->app, app))) {
+		submitter.task.v = job->work->task;
+		submitter.fence = job->work->fence;
+	}
+	return submitter;
+}
+
 int app_job_note(struct dtss_job *job, int error)
 {
 	if (job != NULL && dtss_error_is_outage(error))
