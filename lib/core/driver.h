@@ -105,8 +105,8 @@ uint64_t key_outcome(const struct dtss_sched *s, const struct dtss_task_spec *sp
 /*
  * Writes the key under which a valid unique task is looked up and stored. A stranded task, which the workers cannot run although
  * they may run the new one, keeps its key, and the new task gets that key with a suffix. Returns the ID of a stranded task, or 0
- * if there is none or the submission finds a task that can run. A task with other dependencies is passed over too; if no suffix
- * is left then, the key is empty.
+ * if there is none or the submission finds a task that can run. A task that has other dependencies, starts later or
+ * expires sooner is passed over too; if no suffix is left then, the key is empty.
  */
 uint64_t unique_choose_key(const struct dtss_sched *s, const struct dtss_task_spec *spec,
 			   char ret_key[DTSS_NAME_LEN_MAX + 1]);

@@ -56,6 +56,13 @@ struct key *key_find(const struct dtss_sched *s, const char *queue, const char *
 	return map_find(&s->keys, key_hash(s, queue, text), key_equal, &name);
 }
 
+struct key *key_find_unique(const struct dtss_sched *s, const struct key *like, const char *text)
+{
+	struct key_name name = { like->queue->name->text, text, 1, like->spec_hash };
+
+	return map_find(&s->keys, key_hash(s, name.queue, text), key_equal, &name);
+}
+
 struct key *key_new(struct dtss_sched *s, struct queue *q, const char *text)
 {
 	size_t len = strlen(text);

@@ -417,7 +417,7 @@ static int submit_prepare(struct dtss_sched *s, struct dtss_time now, struct sub
 	if (!error && in->specs[i].flags & DTSS_SPEC_UNIQUE) {
 		how->hash = 0;
 		if (!in->is_check)
-			error = unique_prepare(s, &in->specs[i], unique_key);
+			error = unique_prepare(s, now, &in->specs[i], unique_key);
 	}
 	if (!error && delay_ms) {
 		error = prepare_asked_hash(s, &in->specs[i], &how->hash);

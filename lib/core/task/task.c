@@ -6,6 +6,7 @@
 #include "core/flow/flow.h"
 #include "core/task/delay.h"
 #include "core/task/timeout.h"
+#include "core/task/unique.h"
 #include "core/dispatch/avoid.h"
 #include "core/dispatch/prefetch.h"
 #include "core/worker/lease.h"
@@ -260,6 +261,19 @@ static void task_attempt_fired(struct dtss_sched *s, struct dtss_time now, struc
 		action_stop(s, w, t->ready.id, fence, DTSS_CAUSE_TIMEOUT);
 }
 
+static void task_delay_over(struct dtss_sched *s, struct dtss_time now, struct task *t)
+{
+	if (unique_is_overtaken(s, t)) {
+		const uint64_t recheck_ns = now.mono_ns + UNIQUE_RECHECK_MS * NS_PER_MS;
+
+		wheel_set(&s->wheel, &t->timer, recheck_ns < t->deadline_ns ? recheck_ns : t->deadline_ns);
+	} else if (array_own(t)) {
+		array_begin(s, now, t);
+	} else {
+		task_move(s, now, t, DTSS_TASK_READY, t->cause);
+	}
+}
+
 void task_due(struct dtss_sched *s, struct dtss_time now, struct task *t)
 {
 	struct attempt *a = task_live(t);
@@ -279,7 +293,7 @@ void task_due(struct dtss_sched *s, struct dtss_time now, struct task *t)
 		task_move(s, now, t, DTSS_TASK_EXPIRED, DTSS_CAUSE_DEADLINE);
 	else if (t->state == DTSS_TASK_DELAYED && task_tries(t)->due_ns <= now.mono_ns &&
 		 delay_start_time(s, t) <= now.wall_ns)
-		array_own(t) ? array_begin(s, now, t) : task_move(s, now, t, DTSS_TASK_READY, t->cause);
+		task_delay_over(s, now, t);
 	else
 		task_arm(s, now, t);
 }

@@ -1,10 +1,14 @@
 /* SPDX-License-Identifier: MIT */
 #include "core/task/unique.h"
+#include "codec/record.h"
 #include "codec/spec.h"
 #include "codec/spec_flow.h"
 #include "codec/words.h"
 #include "core/dispatch/decline.h"
 #include "core/driver.h"
+#include "core/flow/flow.h"
+
+#define UNIQUE_SLACK_MS 10000 /* A smaller difference between two times may come from jitter or clock skew. */
 
 static int unique_worker_fits(const struct dtss_sched *s, const struct worker *w, const struct dtss_task_spec *spec)
 {
@@ -102,6 +106,35 @@ static int unique_differs(const struct dtss_sched *s, const struct task *t, cons
 	return rc;
 }
 
+/* Returns 1 if t starts later than spec asks for. now_ns may be 0, and a delay then counts from the creation of t. */
+static int unique_starts_later(const struct dtss_sched *s, const struct task *t, const struct dtss_task_spec *spec,
+			       int64_t now_ns)
+{
+	int64_t from_ns = now_ns > t->created_ns ? now_ns : t->created_ns;
+
+	/* A singleton could not start before t anyway. */
+	if (!sched_since(s, RULES_0_10) || spec->singleton || t->attempt_count > 0 || t->state == DTSS_TASK_READY)
+		return 0;
+	if (spec->not_before_ns > from_ns)
+		from_ns = spec->not_before_ns;
+	if (t->not_before_ns <= from_ns)
+		return 0;
+	return ((uint64_t)t->not_before_ns - (uint64_t)from_ns) / NS_PER_MS > spec->delay_ms + UNIQUE_SLACK_MS;
+}
+
+/* Returns 1 if t can still expire, and has less time to start than spec asks for. */
+static int unique_expires_sooner(const struct dtss_sched *s, const struct task *t, const struct dtss_task_spec *spec)
+{
+	struct dtss_task_spec old;
+
+	if (!sched_since(s, RULES_0_10) || (t->started_ns != 0 && !decline_only(t)))
+		return 0;
+	flow_peek(t, &old);
+	if (old.start_deadline_ms == 0)
+		return 0;
+	return spec->start_deadline_ms == 0 || spec->start_deadline_ms > old.start_deadline_ms + UNIQUE_SLACK_MS;
+}
+
 /* A task that follows another one with its key must be able to become a singleton, so that the two do not overlap. */
 static int unique_can_follow(const struct dtss_task_spec *spec)
 {
@@ -116,12 +149,37 @@ int unique_ignores_dependencies(const struct dtss_sched *s, const struct dtss_ta
 }
 
 struct unique_choice {
-	uint64_t stranded;
-	int follows; /* the last result of unique_differs() */
+	uint64_t stranded; /* the ID of a task that is passed over because it cannot run */
+	int overtakes;     /* 1: a task is passed over because it starts too late */
+	int follows;       /* 1: the new task runs after one that is passed over; or DTSS_E_NOMEM */
 };
 
+/* Returns 1 if spec is merged into t. Otherwise it notes in choice why t is passed over. */
+static int unique_merges(const struct dtss_sched *s, const struct task *t, const struct dtss_task_spec *spec,
+			 int can_follow, int64_t now_ns, struct unique_choice *choice)
+{
+	int differs;
+
+	if (unique_is_stranded(s, t, spec)) {
+		choice->stranded = t->ready.id;
+		return 0;
+	}
+	if (unique_starts_later(s, t, spec, now_ns)) {
+		choice->overtakes = 1;
+		return 0;
+	}
+	if (unique_expires_sooner(s, t, spec)) {
+		choice->follows = 1;
+		return 0;
+	}
+	differs = can_follow ? unique_differs(s, t, spec) : 0;
+	if (differs != 0)
+		choice->follows = differs;
+	return differs == 0;
+}
+
 static struct unique_choice unique_choose(const struct dtss_sched *s, const struct dtss_task_spec *spec, int can_follow,
-					  char ret_key[DTSS_NAME_LEN_MAX + 1])
+					  int64_t now_ns, char ret_key[DTSS_NAME_LEN_MAX + 1])
 {
 	const size_t given = strlen(spec->key), step = UNIQUE_SUFFIX_LEN;
 	struct dtss_task_spec probe = *spec;
@@ -138,9 +196,7 @@ static struct unique_choice unique_choose(const struct dtss_sched *s, const stru
 			suffixed_len = len;
 		if (!k)
 			free_len = free_len ? free_len : len;
-		else if (unique_is_stranded(s, k->task, spec))
-			choice.stranded = k->id;
-		else if (!can_follow || (choice.follows = unique_differs(s, k->task, spec)) == 0)
+		else if (unique_merges(s, k->task, spec, can_follow, now_ns, &choice))
 			return (struct unique_choice){ 0 };
 		if (i == UNIQUE_SUFFIXES_MAX || len + step > DTSS_NAME_LEN_MAX)
 			break;
@@ -151,24 +207,27 @@ static struct unique_choice unique_choose(const struct dtss_sched *s, const stru
 		ret_key[0] = '\0';
 	else if (!spec->singleton && choice.follows && suffixed_len)
 		free_len = suffixed_len;
-	ret_key[free_len || choice.follows ? free_len : given] = '\0';
+	ret_key[free_len || choice.follows || choice.overtakes ? free_len : given] = '\0';
 	return choice;
 }
 
 uint64_t unique_choose_key(const struct dtss_sched *s, const struct dtss_task_spec *spec,
 			   char ret_key[DTSS_NAME_LEN_MAX + 1])
 {
-	return unique_choose(s, spec, unique_can_follow(spec), ret_key).stranded;
+	return unique_choose(s, spec, unique_can_follow(spec), 0, ret_key).stranded;
 }
 
-int unique_prepare(const struct dtss_sched *s, struct dtss_task_spec *spec, char key[DTSS_NAME_LEN_MAX + 1])
+int unique_prepare(const struct dtss_sched *s, struct dtss_time now, struct dtss_task_spec *spec,
+		   char key[DTSS_NAME_LEN_MAX + 1])
 {
-	const struct unique_choice choice = unique_choose(s, spec, unique_can_follow(spec), key);
+	const int can_follow = unique_can_follow(spec);
+	const struct unique_choice choice = unique_choose(s, spec, can_follow, now.wall_ns, key);
 
 	spec->key = key;
 	if (!key[0])
 		spec_drop_key(spec);
-	if (choice.follows && !choice.stranded) /* A singleton would wait for the stranded task for ever. */
+	/* A singleton would also wait for a task that is stranded, or that starts too late. */
+	if (choice.follows && can_follow && !choice.stranded && !choice.overtakes)
 		spec->singleton = 1;
 	return choice.follows < 0 ? choice.follows : 0;
 }
@@ -178,6 +237,38 @@ static size_t unique_stem_len(const char *key, size_t len)
 	while (len > UNIQUE_SUFFIX_LEN && memcmp(key + len - UNIQUE_SUFFIX_LEN, UNIQUE_SUFFIX, UNIQUE_SUFFIX_LEN) == 0)
 		len -= UNIQUE_SUFFIX_LEN;
 	return len;
+}
+
+/* A blocked task may be waiting for t, and a held one may never run, so neither counts. */
+static int unique_has_overtaken(const struct task *other, const struct task *t)
+{
+	return other->ready.id > t->ready.id && other->not_before_ns < t->not_before_ns &&
+	       other->state != DTSS_TASK_BLOCKED && other->state != DTSS_TASK_HELD;
+}
+
+int unique_is_overtaken(const struct dtss_sched *s, const struct task *t)
+{
+	char text[RECORD_OWNED_KEY_LEN_MAX + UNIQUE_SUFFIXES_MAX * UNIQUE_SUFFIX_LEN + 1];
+	size_t len;
+
+	if (!t->key || !t->key->is_unique || t->attempt_count > 0 || !sched_since(s, RULES_0_10))
+		return 0;
+	len = unique_stem_len(t->key->text, t->key->len);
+	DTSS_ASSERT(len <= RECORD_OWNED_KEY_LEN_MAX);
+	memcpy(text, t->key->text, len);
+	for (int i = 0; i <= UNIQUE_SUFFIXES_MAX; i++) {
+		const struct key *k;
+
+		if (i > 0) {
+			memcpy(text + len, UNIQUE_SUFFIX, UNIQUE_SUFFIX_LEN);
+			len += UNIQUE_SUFFIX_LEN;
+		}
+		text[len] = '\0';
+		k = key_find_unique(s, t->key, text);
+		if (k && unique_has_overtaken(k->task, t))
+			return 1;
+	}
+	return 0;
 }
 
 /* A cancelled task has given up t->key while its process may still run, so this reads the specification. */
@@ -207,7 +298,7 @@ int unique_is_taken(const struct dtss_sched *s, const struct dtss_task_spec *spe
 	DTSS_ASSERT(len < sizeof key);
 	asked.key = memcpy(key, spec->key, len + 1);
 	key[unique_stem_len(key, len)] = '\0';
-	(void)unique_choose(s, &asked, 0, chosen);
+	(void)unique_choose(s, &asked, 0, 0, chosen);
 	asked.key = chosen;
 	return sched_since(s, RULES_0_5) && key_of(s, &asked) != NULL;
 }

@@ -63,6 +63,7 @@ static void place_send(struct dtss_node *n, struct dtss_time now, struct node_re
 					      .u.submit = { plan->specs, plan->count },
 					      .once = r->once,
 					      .workflow = r->workflow,
+					      .submitter = cell_submitter_for(n, r, cell),
 					      .cell_flags = r->cell.flags & DTSS_CELLS_REPEATED };
 
 	if (cell_set_next(&plan->used, cell + 1) < DTSS_CELLS_MAX)

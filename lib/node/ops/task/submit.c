@@ -105,7 +105,7 @@ void node_submit_run(struct dtss_node *n, struct dtss_time now, struct node_requ
 		return;
 	if (r->workflow != NULL && node_run_check_name(n, r, specs, count))
 		return;
-	rc = r->deps.specs == NULL ? node_submit_warn(n, now, r, specs, count) : 0;
+	rc = r->deps.specs == NULL ? node_submit_warn(n, r, specs, count) : 0;
 	if (rc > 0 || (rc < 0 && (node_submit_keep(n, r, specs, count) || node_submit_ask_outcomes(n, r))))
 		return;
 	rc = DTSS_E_NOT_FOUND;

@@ -9,7 +9,6 @@
 #include "node/kernel/warn.h"
 #include "node/ops/task/prune.h"
 
-#define SUBMIT_LATE_MS 10000 /* A smaller difference of start times may come from jitter or clock skew. */
 #define SUBMIT_UNSUCCESSFUL                                                                                            \
 	(1u << DTSS_TASK_FAILED | 1u << DTSS_TASK_CANCELLED | 1u << DTSS_TASK_EXPIRED | 1u << DTSS_TASK_QUARANTINED)
 
@@ -112,29 +111,6 @@ static int submit_warn_debounced(struct dtss_node *n, struct node_request *r, co
 	return 0;
 }
 
-/* Programs rely on the merge, so it happens even if the task that is found may run much later or never. */
-static int submit_warn_merged(struct dtss_node *n, struct dtss_time now, struct node_request *r,
-			      const struct dtss_task_spec *spec, size_t i)
-{
-	const int64_t from_ns = spec->not_before_ns > now.wall_ns ? spec->not_before_ns : now.wall_ns;
-	char text[DTSS_WARNING_LEN_MAX + 1];
-	struct dtss_task_view old;
-	int expires;
-
-	if (!(spec->flags & DTSS_SPEC_UNIQUE) || dtss_spec_check(spec, NULL) != 0 ||
-	    dtss_sched_task_get(n->sched, retry_keyed(n->sched, spec), &old) != 0 || old.started_ns != 0)
-		return 0;
-	expires = old.spec->start_deadline_ms != 0 && spec->start_deadline_ms == 0;
-	if (!expires && (old.spec->not_before_ns <= from_ns ||
-			 (uint64_t)(old.spec->not_before_ns - from_ns) / NS_PER_MS <= spec->delay_ms + SUBMIT_LATE_MS))
-		return 0;
-	(void)snprintf(
-		text, sizeof text,
-		"the unique key belongs to task %llu, which %s, and no task is added; cancel it first, or use another key",
-		(unsigned long long)old.id.v, expires ? "can expire without running" : "starts later than requested");
-	return node_warn(n, r, spec, i, DTSS_WARNING_LOST_OPTIONS, text);
-}
-
 static int submit_warn_unique(struct dtss_node *n, struct node_request *r, const struct dtss_task_spec *spec, size_t i)
 {
 	char text[DTSS_NAME_LEN_MAX + 1];
@@ -163,8 +139,7 @@ static int submit_warn_forgotten(struct dtss_node *n, struct node_request *r, co
 			 "the store has forgotten keys early, so this task may be a duplicate; raise store_bytes_max");
 }
 
-int node_submit_warn(struct dtss_node *n, struct dtss_time now, struct node_request *r,
-		     const struct dtss_task_spec *specs, size_t count)
+int node_submit_warn(struct dtss_node *n, struct node_request *r, const struct dtss_task_spec *specs, size_t count)
 {
 	char text[DTSS_WARNING_LEN_MAX + 1];
 	struct dtss_task_spec spec;
@@ -182,7 +157,7 @@ int node_submit_warn(struct dtss_node *n, struct dtss_time now, struct node_requ
 			return 1;
 		if (submit_warn_unique(n, r, &spec, i) || submit_warn_forgotten(n, r, &spec, i) ||
 		    submit_warn_unkeyed(n, r, specs, count, &spec, i) ||
-		    submit_warn_debounced(n, r, specs, count, &spec, i) || submit_warn_merged(n, now, r, &spec, i))
+		    submit_warn_debounced(n, r, specs, count, &spec, i))
 			return 1;
 		if (id == 0 || !(SUBMIT_UNSUCCESSFUL >> state & 1) || spec.allow_failure || spec.debounce != NULL)
 			continue;
