@@ -14,6 +14,16 @@ int link_url_is(const char *text)
 	return link_url_starts(text, "dtss://") || link_url_starts(text, "dtsss://");
 }
 
+int link_url_lacks_scheme(const char *text)
+{
+	const char *colon = strrchr(text, ':');
+	const size_t digits = colon ? strspn(colon + 1, "0123456789") : 0;
+
+	if (digits == 0 || memchr(text, '/', (size_t)(colon - text)))
+		return 0;
+	return colon[1 + digits] == '\0' || strcmp(colon + 1 + digits, "/") == 0;
+}
+
 int link_url_is_mixed(const char *list)
 {
 	return strstr(list, "dtsss://") && (strstr(list, "dtss://") || strstr(list, "http://"));

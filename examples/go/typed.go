@@ -38,7 +38,9 @@ func Func[In, Out any](f func(context.Context, In) (Out, error)) Handler {
 	return func(ctx context.Context, a *Attempt) ([]byte, error) {
 		var in In
 		if err := a.decodeArguments(&in); err != nil {
-			warnOnce("this worker cannot read the payload of a task named %q; see dtss show", a.Name)
+			if !errors.As(err, &noHandler{}) { // An unknown field is ordinary during a deploy, and "dtss why" names it.
+				warnOnce("this worker cannot read the payload of a task named %q; see dtss show", a.Name)
+			}
 			return nil, declineIf(err, fail(-2, "payload: %v", err))
 		}
 		out, err := f(ctx, in)

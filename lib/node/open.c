@@ -137,9 +137,20 @@ static void node_open_drop(const struct dtss_node_config *c)
 }
 
 /* Where the library has no sockets, a program brings its own wire. */
+/* Returns 1 for HOST:PORT without a scheme, and for ":memory:". Neither must create a file of that name. */
+static int node_open_is_mistaken(const char *path)
+{
+	const char *colon = strrchr(path, ':');
+
+	if (colon == NULL || strchr(path, '/') != NULL)
+		return 0;
+	return strcmp(path, ":memory:") == 0 ||
+	       (colon[1] != '\0' && colon[1 + strspn(colon + 1, "0123456789")] == '\0');
+}
+
 static int node_open_wire(struct dtss_node_config *c)
 {
-	if (c->wire != NULL)
+	if (c->wire != NULL || node_open_is_mistaken(c->path))
 		return DTSS_E_INVALID;
 #if defined(DTSS_OMIT_LINK)
 	return 0; /* node_features_start() gives the reason. */

@@ -107,6 +107,14 @@ static int address_near(struct cli *cli, const char *path)
 {
 	struct problem p;
 
+	if (link_url_lacks_scheme(path)) {
+		say("%s (from %s) has no scheme; write dtss://%s, or ./%s for a file", path, cli->named, path, path);
+		return -1;
+	}
+	if (strcmp(path, ":memory:") == 0) {
+		say("%s (from %s) is a queue in a program's memory, which dtss cannot reach", path, cli->named);
+		return -1;
+	}
 	if (!adds_work(cli) && access(path, F_OK) != 0 && errno == ENOENT) {
 		say("store %s does not exist (from %s); check the path, or run dtss submit to create it", path,
 		    cli->named);

@@ -7,6 +7,8 @@ from pathlib import Path
 
 import pytest
 
+import dtss
+
 PAGE = Path(__file__).parents[3] / "man/dtss_python_handlers.7"
 RAISING = """
     import dtss

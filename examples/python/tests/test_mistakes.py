@@ -2,6 +2,7 @@
 """A missing setting or an empty variable is an error, and a call acts only on the job that it names."""
 import os
 from contextlib import closing
+from pathlib import Path
 
 import pytest
 
@@ -31,6 +32,12 @@ def test_a_queue_in_memory_is_asked_for_by_name_or_without_an_argument(place):
             assert job.result() == 1 and q.path is None
     assert os.listdir() == before
     assert dtss.open("./jobs:8080").path == os.path.realpath("jobs:8080")
+
+
+def test_the_command_refuses_a_mistaken_path(place, server):
+    for path, advice in ("", "expected a store file"), ("jobs:8080", "dtss://jobs:8080"), (":memory:", "cannot reach"):
+        place.spawn("dtss", "submit", "--path", path, "--", "true", env={"DTSS_URL": server.url}).fails(advice)
+    assert server.call("/tasks")["tasks"] == [] and not list(Path().glob("*:*"))
 
 
 def test_an_empty_filter_is_refused(queue):

@@ -10,10 +10,13 @@ Suite *suite_unit_app_mistakes(void);
 
 START_TEST(a_missing_location_is_refused)
 {
+	const struct dtss_node_config config = { .size = sizeof config, .path = "jobs:8080" };
+	struct dtss_node *node;
 	struct dtss_app *other;
 
 	INVALID(dtss_app_open(&other, getenv("UNSET_SETTING"), NULL), "\":memory:\"");
 	INVALID(dtss_app_open(&other, "jobs:8080", NULL), "dtss://HOST:PORT");
+	ck_assert_int_eq(dtss_node_open(&node, &config, dtss_now()), DTSS_E_INVALID);
 	SUCCEEDS(dtss_app_open(&other, ":memory:", APP_OPTIONS(.store_bytes_max = 1 << 20)));
 	SUCCEEDS(dtss_app_submit(other, "a", NULL, 0, NULL, NULL));
 	SUCCEEDS(dtss_app_close(other, 0));

@@ -188,7 +188,7 @@ int node_admit_for_owner(struct dtss_node *n, const struct dtss_task_spec *specs
 	keep_init(&keep, &n->mem);
 	rc = node_owner_rights(n, specs->owner, &keep, &owner);
 	if (rc < 0)
-		(void)admission_refuse(ret_problem, rc, "owner", "the owner's token cannot be read");
+		(void)admission_refuse(ret_problem, rc, "owner", "a token that the scheduler can read");
 	for (size_t i = 0; rc == 0 && i < count; i++)
 		rc = node_admit(n, owner, &specs[i], flags, ret_problem);
 	keep_fini(&keep);
