@@ -194,7 +194,7 @@ func (a *Attempt) splice(payload []byte, results map[uint64][]byte) ([]byte, err
 	if !whole && json.Valid(payload) {
 		for id, result := range results {
 			if len(result) > 0 && !json.Valid(result) {
-				results[id] = quote(result)
+				results[id], a.rawInputs = quote(result), append(a.rawInputs, string(result))
 			}
 		}
 	}

@@ -157,10 +157,14 @@ func lossIn(result []byte) error {
 	return errors.New(string(problem))
 }
 
-// isText reports whether Python has marked the string as the bytes of a Pydantic model, by escaping its first character.
+// isText reports whether the string is a result that is not JSON, or whether Python has marked it as the bytes of a Pydantic
+// model, by escaping its first character.
 func (d *decoding) isText(s string) bool {
 	if d.texts == nil {
 		d.texts = map[string]bool{}
+		for _, text := range d.rawInputs {
+			d.texts[text] = true
+		}
 		for _, found := range escapedStart.FindAll(d.text, -1) {
 			text, _ := strconv.Unquote(string(found))
 			d.texts[text] = true

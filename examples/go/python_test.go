@@ -48,14 +48,20 @@ func TestCallingPython(t *testing.T) {
 		Qty   int    `json:"qty"`
 		Price string `json:"price"`
 	}
-	check(Task{Name: "nothing"}, args(nil), "")
+	nothing, err := Python[args, *string](Task{Name: "nothing"}).Submit(ctx, j, nil)
+	must(t, err)
+	if got, err := nothing.Result(ctx, j); got != nil || err != nil {
+		t.Error(got, err)
+	}
+	_, err = Job[string]{ID: nothing.ID}.Result(ctx, j)
+	mentions(t, err, "string is null")
 	check(Task{Name: "empty"}, args{"ids": []int(nil), "names": args(nil), "other": nil}, "([], {}, None)")
 	check(Task{Name: long}, call{2, "19.99"}, "39.98")
 	first := check(Task{Name: "py.bill"}, call{2, "19.99"}, "39.98")
 	check(Task{Name: "py.bill"}, args{"discount": 1, "price": first, "qty": 2}, "78.96")
 
 	unique := Task{Name: "py.bill", Key: "k", Unique: true}
-	_, err := Python[args, string](unique).Submit(ctx, j, args{"removed": 1})
+	_, err = Python[args, string](unique).Submit(ctx, j, args{"removed": 1})
 	must(t, err)
 	check(unique, call{1, "5"}, "5")
 }

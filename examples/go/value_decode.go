@@ -31,10 +31,11 @@ func (IgnoreUnknownFields) ignoreUnknownFields() {}
 
 // A decoding is like json.Unmarshal, but keeps large integers in interfaces, and compares the decoded value with its JSON.
 type decoding struct {
-	text     []byte
-	defaults map[string]any    // The members of the outermost object that the submitter has not set.
-	zones    map[string]string // See zonesOf.
-	isReader bool              // The program has asked for a result, of which it may read only some fields.
+	text      []byte
+	defaults  map[string]any    // The members of the outermost object that the submitter has not set.
+	zones     map[string]string // See zonesOf.
+	rawInputs []string          // See Attempt.
+	isReader  bool              // The program has asked for a result, of which it may read only some fields.
 
 	checked        bool            // The text has been searched for invalid Unicode.
 	texts          map[string]bool // See isText.
@@ -48,7 +49,7 @@ type decoding struct {
 // decodeArguments decodes the attempt's payload. An error that declines the attempt is ErrNoHandler.
 func (a *Attempt) decodeArguments(into any) (err error) {
 	defaults := a.Headers["dtss-defaults"]
-	d := decoding{text: addDefaults(a.Payload, defaults)}
+	d := decoding{text: addDefaults(a.Payload, defaults), rawInputs: a.rawInputs}
 	if defaults != "" {
 		var given map[string]json.RawMessage
 		_, _ = json.Unmarshal([]byte(defaults), &d.defaults), json.Unmarshal(a.Payload, &given) // run reports invalid JSON.

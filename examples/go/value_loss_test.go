@@ -130,8 +130,8 @@ func TestAValueThatWouldChangeIsRefused(t *testing.T) {
 }
 
 func TestAResultThatWouldChangeFailsOnlyItsReaders(t *testing.T) {
-	pay := dtss.Define(dtss.Task{Name: "pay", Strict: true}, func(context.Context, int) (money, error) { return money{"EUR", 500}, nil })
-	ctx, jobs := serve(t, dtss.Names{"pay": pay.Handle, "input": dtss.Func(echo[[]any])}.Handle)
+	pay := dtss.Define(dtss.Task{Name: "pay"}, func(context.Context, int) (money, error) { return money{"EUR", 500}, nil })
+	ctx, jobs := serve(t, dtss.Handlers(pay, dtss.Define(dtss.Task{Name: "input"}, echo[[]any])))
 	job, err := pay.Submit(ctx, jobs, 0)
 	if err != nil {
 		t.Fatal(err)
@@ -261,12 +261,14 @@ func TestDataThatATypeCannotHoldIsAnErrorEverywhere(t *testing.T) {
 		expectError(t, "step", resumed(text), problem)
 	}
 
-	binary, err := jobs.Submit(ctx, dtss.Task{Name: "raw", Payload: []byte{0xff}})
+	binary, err := jobs.Submit(ctx, dtss.Task{Name: "raw", Payload: []byte{0xff}}, dtss.Task{Name: "raw", Payload: []byte("abcd")})
 	if err != nil {
 		t.Fatal(err)
 	}
 	_, err = dtss.Call[any](ctx, jobs, dtss.Task{Name: "text"}, []any{dtss.Job[string]{ID: binary[0]}})
 	expectError(t, "binary input", err, "value[0] is not valid Unicode")
+	_, err = dtss.Call[any](ctx, jobs, dtss.Task{Name: "echo"}, map[string]any{"Data": dtss.Job[any]{ID: binary[1]}})
+	expectError(t, "input that looks like Base64", err, "Data is text")
 	_, err = dtss.Call[int](ctx, jobs, dtss.Task{Name: "raw"}, nil)
 	expectError(t, "null result", err, "int is null")
 	_, err = dtss.Call[invoice](ctx, jobs, dtss.Task{Name: "raw"}, map[string]int{"Cents": 5})

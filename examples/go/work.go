@@ -48,7 +48,8 @@ type Attempt struct {
 	returnAt  time.Time // when it has waited too long for a slot; zero unless it is waiting for one
 	after     []uint64
 	hasInputs bool
-	unspliced []byte // the payload with its references, once readInputs has replaced them
+	unspliced []byte   // the payload with its references, once readInputs has replaced them
+	rawInputs []string // the results that are not JSON, and so have become strings in the payload
 	allow     []string
 	uniqueKey string
 	link      ownerLink
