@@ -29,6 +29,7 @@ GO_SUITES = [("go", ".", "", "Test|Example"), ("go/dtsstest", "dtsstest", "", "T
 TYPESCRIPT = "examples/typescript"
 TAP_RESULT = re.compile(r"^(not )?ok \d+ - (.*?)( # (?:SKIP|TODO).*)?\n((?: .*\n)*)", re.M)
 TIMEOUT_S = 900
+ACCEPTED_TIMEOUT_S = 20
 
 
 class Outcome(NamedTuple):
@@ -96,10 +97,12 @@ def run_python(file: Path) -> list[Outcome]:
 
 
 def disable(file: Path, number: int, error: str) -> None:
-    """Make the function at this line panic with the compiler's error, or else turn its import into a blank one."""
+    """Make the function at this line panic with the compiler's error. Remove a variable, and make an import blank."""
     lines = file.read_text().split("\n")
     starts = [at for at in range(number) if lines[at].startswith("func ")]
-    if not starts:
+    if lines[number - 1].startswith("var "):
+        lines[number - 1] = ""
+    elif not starts:
         lines[number - 1] = re.sub(r'^(\t|import )"', r'\1_ "', lines[number - 1])
     else:
         first = last = starts[-1]
@@ -127,8 +130,9 @@ def compile_go(directory: Path, tags: str, program: Path) -> None:
 
 
 def run_go(suite: str, name: str, program: Path, directory: Path) -> list[Outcome]:
-    """Each test gets its own process, which a panic would end."""
-    status, output = run(program, "-test.v", f"-test.run=^{name}$", cwd=directory, DTSSD=f"{BUILD}/dtssd")
+    """Each test gets its own process, which a panic would end. One that must fail may wait for a job in vain."""
+    limit = [f"-test.timeout={ACCEPTED_TIMEOUT_S}s"] if f"{suite}::{name}" in accepted(suite) else []
+    status, output = run(program, "-test.v", f"-test.run=^{name}$", *limit, cwd=directory, DTSSD=f"{BUILD}/dtssd")
     state = "failed" if status != 0 else "passed" if f"--- PASS: {name} " in output else "skipped"
     return [Outcome(f"{suite}::{name}", state, output)]
 
