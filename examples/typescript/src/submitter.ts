@@ -16,14 +16,6 @@ export interface Submitter {
   "dtss-detach"?: "1";
 }
 
-const DETACH = "to submit it anyway, such as a cleanup, use the option detach: true";
-/** This package's spelling of the fix, by the reason of a refusal. */
-const FIXES = new Map([
-  ["submitter_cancelled", DETACH],
-  ["submitter_timed_out", DETACH],
-  ["submits_itself", "to run the job again, throw new Snooze(ms)"],
-]);
-
 /** Return the headers of a submission that the caller makes now, by default for the current handler. */
 export function submitterOf(detach: boolean | undefined, lease = currentLease.getStore()): Submitter {
   if (detach !== undefined && typeof detach !== "boolean") throw new TypeError("options.detach: expected true or false");
@@ -34,8 +26,8 @@ export function submitterOf(detach: boolean | undefined, lease = currentLease.ge
 export const isSameSubmitter = (a: Submitter, b: Submitter) =>
   a["dtss-lease"] === b["dtss-lease"] && a["dtss-detach"] === b["dtss-detach"];
 
-/** Return the error of a submission, with the fix if it concerns the submitter. */
+/** Return the error of a submission. If the scheduler advises a snooze, add how to request one. */
 export function withFix(error: unknown): unknown {
-  if (!(error instanceof DtssError) || !FIXES.has(error.reason)) return error;
-  return new DtssError(`${error.message}; ${FIXES.get(error.reason)}`, error.code, error.reason, error.status);
+  if (!(error instanceof DtssError) || error.reason !== "submits_itself") return error;
+  return new DtssError(`${error.message}; to run the job again, throw new Snooze(ms)`, error.code, error.reason, error.status);
 }

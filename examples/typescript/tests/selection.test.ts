@@ -58,7 +58,9 @@ scenario("removing each failed job leaves a retry that has succeeded", async (t)
 });
 
 scenario("a list by finish time continues after its jobs have been removed", async (t) => {
-  const { client } = await setUp(t), manager = new Manager(client), until = new Date(Date.now() + 3_600_000);
+  const { server, client } = await setUp(t), manager = new Manager(client), until = new Date(Date.now() + 3_600_000);
+  for (const cursor of ["17", "5.0", "-5.1", "5.1x"])
+    assert.equal((await server.api<{ field: string }>(`/tasks?since=1h&cursor=${cursor}`)).field, "cursor");
   for (const order of ["newest", "oldest"] as const) {
     const submitted = await client.submitMany("any", range(101)), seen = [];
     await manager.cancelMany({ task: "any" });

@@ -40,7 +40,7 @@ scenario("a cancelled job submits only with detach, and does not affect its neig
   await stop();
   const refused = Array(3).fill("submitter_cancelled");
   assert.deepEqual([outcomes, errors], [{ cancelled: ["stored", ...refused], live: Array(4).fill("stored") }, []]);
-  assert.match(message, /detach: true/);
+  assert.match(message, /option detach/);
   const live = ["live", "live cleanup", "live in a batch", "live with a key"];
   assert.deepEqual(await stored(client), ["cancelled cleanup", "from a hook", ...live]);
 });
@@ -76,4 +76,11 @@ scenario("a unique job that submits itself fails, and its error names Snooze", a
   const { client } = await setUp(t), unique = { key: "sync", unique: true };
   work(t, client, { any: (page) => client.submit("any", Number(page) + 1, unique) });
   await assert.rejects(client.result(await client.submit("any", 1, unique)), { name: "JobFailed", message: /new Snooze/ });
+});
+
+scenario("a unique call for now does not merge into a job that starts tomorrow", async (t) => {
+  const { client } = await setUp(t), unique = { key: "sync", unique: true };
+  const tomorrow = await client.submit("any", null, { ...unique, not_before: "+24h" });
+  const now = await client.submit("any", null, unique);
+  assert.deepEqual([(await client.info(tomorrow)).state, (await client.info(now)).state], ["delayed", "ready"]);
 });
