@@ -3,7 +3,7 @@
 import { inspect } from "node:util";
 import type { Hooks, JobStart } from "./hooks.js";
 import { Fatal, type Job, type Progress, RetryAfter, Snooze, Stopped } from "./job.js";
-import { type Dependency, decodeDependency, encodeResult, messageOf } from "./results.js";
+import { type Dependency, checkInputs, decodeDependency, encodeResult, messageOf } from "./results.js";
 import { currentLease, leaseOfJob } from "./submitter.js";
 import { type Call, DtssError, detailsOf } from "./transport.js";
 import { decode } from "./values.js";
@@ -137,6 +137,7 @@ export class Attempt {
   private async call(handler: AnyHandler): Promise<Outcome> {
     try {
       if (this.stopReason) throw new Stopped(this.stopReason); // It was stopped while it waited for its turn.
+      checkInputs(this.args, this.lease.dependencies);
       this.result = await currentLease.run(this.lease.lease, handler, this.args, this.job);
       return this.stopReason && this.hasReadSignal ? this.interruption() : this.completion();
     } catch (error) {

@@ -4,7 +4,7 @@
 import { Fatal, type Job } from "./job.js";
 import { isUnfinishedWork } from "./lossless.js";
 import { lossIn, lostResult } from "./packed.js";
-import { decode, encode, stringify } from "./values.js";
+import { decode, encode, stringify, valueOf } from "./values.js";
 
 /** A dependency as a lease has it. */
 export interface Dependency {
@@ -43,6 +43,14 @@ export function restored(id: number, result: unknown): unknown {
   const loss = lossIn(result);
   if (loss) throw new TypeError(`job ${id}: ${loss}`);
   return result;
+}
+
+/** Throw if the arguments are bytes only because a result that is not UTF-8 has been put into their JSON. */
+export function checkInputs(args: unknown, dependencies: Dependency[]): void {
+  if (!Buffer.isBuffer(args) || !dependencies.some((each) => each.result_base64)) return;
+  const asText = Buffer.from(args.toString("latin1"));
+  if (!Buffer.isBuffer(valueOf(asText)))
+    throw new Fatal("a result in the arguments is neither JSON nor UTF-8 text; encode it, for example as Base64");
 }
 
 /** A job may only wait for a dependency, so a result that cannot be restored throws when it is read. */

@@ -92,7 +92,9 @@ export function encode(name: "args" | "result", value: unknown, path: string = n
   return { [`${name}_base64`]: Buffer.from(value).toString("base64") };
 }
 
-/** Return the value of the members NAME and NAME_base64. */
+/** Return the value of the members NAME and NAME_base64. The latter may hold JSON too, if it has half a surrogate pair. */
 export function decode(json: unknown, base64?: string): unknown {
-  return base64 === undefined ? json : Buffer.from(base64, "base64");
+  if (base64 === undefined) return json;
+  const bytes = Buffer.from(base64, "base64");
+  return valueOf(bytes) ?? bytes;
 }

@@ -158,3 +158,13 @@ scenario("a handler whose body would not run is refused, or fails its job", asyn
   work(t, client, { any: () => (async function* () {})() });
   await assert.rejects(client.result(id), /result: JSON cannot hold a generator, and its body has not run/);
 });
+
+scenario("JSON arguments never reach a handler as bytes", async (t) => {
+  const { server, client } = await setUp(t);
+  const submit = async (task: object) => (await server.api<{ id: number }>("/tasks", { handler: "any", ...task })).id;
+  work(t, client, { any: (args) => (args === "binary" ? Buffer.from([255]) : (args as { name: string }).name.length) });
+  assert.equal(await client.result(await submit({ args_base64: Buffer.from('{"name":"\\udc80"}').toString("base64") })), 1);
+  const source = await client.submit("any", "binary");
+  const reader = await submit({ args: { name: { $job: source } }, after: [source], tags: ["dtss:inputs"] });
+  await assert.rejects(client.result(reader), /neither JSON nor UTF-8 text/);
+});
