@@ -161,7 +161,8 @@ scenario("a handler whose body would not run is refused, or fails its job", asyn
 
 scenario("JSON arguments never reach a handler as bytes", async (t) => {
   const { server, client } = await setUp(t);
-  const submit = async (task: object) => (await server.api<{ id: number }>("/tasks", { handler: "any", ...task })).id;
+  const submit = async (task: object) =>
+    (await server.api<{ id: number }>("/tasks", "POST", JSON.stringify({ handler: "any", ...task }))).id;
   work(t, client, { any: (args) => (args === "binary" ? Buffer.from([255]) : (args as { name: string }).name.length) });
   assert.equal(await client.result(await submit({ args_base64: Buffer.from('{"name":"\\udc80"}').toString("base64") })), 1);
   const source = await client.submit("any", "binary");
