@@ -157,21 +157,37 @@ class Job(Generic[R]):
         return _info.eta_of(*self.queue._hub.eta(self._view().id))
 
     def cancel(self) -> None:
-        """Cancel the job. If it is running, current().stopping becomes true inside its function."""
+        """
+        Cancel the job. If it is running, current().stopping becomes true inside its function.
+
+        Inside Django's atomic(), the job is cancelled when the transaction commits.
+        """
+        view = self._view()
+        if view.ended or not self.queue._defer_to_commit(self._cancel_after_commit):
+            self._cancel(view.id)
+
+    def _cancel(self, id: int) -> None:
         try:
-            self.queue._hub.cancel(self._view().id)
+            self.queue._hub.cancel(id)
         except Refused as error:
             if error.reason != "task_finished":
                 raise
             raise Refused(error.code, f"{self} has already finished, so it cannot be cancelled; to ignore this, catch "
                                       'dtss.Refused and check that its reason is "task_finished"') from None
-        if self.queue.path is not None and self.queue._transaction(None) is not None:
-            log.warning("dtss: %s was cancelled inside a transaction, but a rollback does not undo that; "
-                        "use transaction.on_commit(job.cancel)", self)
+
+    def _cancel_after_commit(self) -> None:
+        """An exception would skip the transaction's other callbacks."""
+        try:
+            self._cancel(self._view().id)
+        except Refused as error:
+            if error.reason != "task_finished":
+                raise
+            if self.state != "cancelled":
+                log.warning("dtss: %s finished before the transaction that cancels it had committed", self)
 
     async def acancel(self) -> None:
         """Like cancel(), for use in asyncio code."""
-        await _aside(self.cancel)
+        await self.queue._submit_aside(self.cancel)
 
     def retry(self) -> Job[R]:
         """

@@ -32,7 +32,7 @@ SILENT_S = 3.0  # After this time without a response, the next address of a list
 IDENTIFY_S = 2.0  # A PostgreSQL transaction waits this long for each response of a scheduler.
 IDENTIFY_AGAIN_S = 10.0  # If none has responded, transactions do not ask again for this time.
 LOCKED_S = 1.0  # A reader waits so long for the lock of the application's file.
-ROWS_KEPT = 100_000  # The scheduler knows the task ID of a row until this many more rows were added.
+ROWS_KEPT = 100_000  # The scheduler knows the ID of a removed job until this many more rows were added.
 PRUNE_ROWS, PRUNE_S = 100, 1.0  # Processed rows are deleted after this many inserts or this time, whichever is first.
 PRUNE_WAIT_S = 0.1  # The application's transaction waits no longer than this to learn which rows it can delete.
 CELLS_WAIT_S, CELLS_KEPT_S = 1.0, 10.0  # how long a transaction waits for the cells of a queue, and how long they count
@@ -152,13 +152,13 @@ class Outboxes:
             return None
         if not entry:
             raise Uncommitted("cannot find the job: its transaction has not been committed yet or was rolled back, "
-                              "or the ref has expired")
+                              "or the job has been removed")
         if entry["rejected"]:
             raise Rejected(f"the scheduler rejected the job: {entry['rejected']}")
         return entry["task_id"] or None
 
     def _find_in_files(self, ref: str) -> Dict[str, Any]:
-        """The scheduler knows only the processed rows of read-only SQLite outboxes."""
+        """The scheduler knows no waiting rows, and no rejected rows of write-back outboxes."""
         locked = False
         for file in (outbox["path"] for outbox in self._request("GET", "/outboxes").get("outboxes", [])):
             try:
@@ -243,6 +243,8 @@ class Outboxes:
         if _select(file, "SELECT 1 FROM sqlite_sequence WHERE name = 'dtss_outbox' AND seq >= ? "
                          "AND NOT EXISTS (SELECT 1 FROM dtss_outbox WHERE id = ?)",
                    row if _writes_back(file) else row + ROWS_KEPT, row):
+            if task_id := self._request("GET", f"/outboxes/rows/{ref.hex()}").get("task_id"):
+                return task_id, None
             raise Error(f"the job's ID is no longer available: row {row} was removed from dtss_outbox in {file}")
         raise Uncommitted()
 

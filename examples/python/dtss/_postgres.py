@@ -220,11 +220,11 @@ class SqlOutbox:
         return row[0] if row else None
 
     def _job_id(self, reader: _Reader, ref: str) -> Optional[int]:
-        row = reader.select(f"SELECT task_id, error FROM {self._schema}.submissions WHERE ref = %s::uuid", ref)
+        row = reader.select(f"SELECT task_id, error, state FROM {self._schema}.submissions WHERE ref = %s::uuid", ref)
         if row is None:
             raise Uncommitted("cannot find the job: its transaction has not been committed yet, or was rolled back. "
-                              "If it was committed long ago, the ID is no longer available; see dtss_sql(7)")
-        if row[1]:
+                              "If it was committed long ago, the job has been removed")
+        if row[2] == "rejected":
             raise Rejected(f"the scheduler rejected the job: {row[1]}")
         return None if row[0] is None else int(row[0])
 

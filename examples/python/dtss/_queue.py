@@ -19,6 +19,7 @@ from ._access import MEMORY, Files, is_remote, store_of, uses_tls
 from ._attempt import current, log, waiter
 from ._call import RawShape, Shape, is_interactive, name_of
 from ._exceptions import Error, Refused, Unavailable
+from ._expiry import pin_keyed_deadline
 from ._info import JobInfo, WorkerInfo
 from ._inline import InlineHub
 from ._inline_context import note_awaiting_loop
@@ -31,7 +32,6 @@ from ._native import PATIENCE_S, Hub
 from ._options import Options
 from ._outbox import Outboxes
 from ._postgres import REF, REF_LABEL, Lookup, Row, Uncommitted, is_postgres
-from ._rejections import Rejections
 from ._row_check import check_row
 from ._run import declare, work
 from ._spec import Packed, as_json, base_spec, payload_of, use_start_times
@@ -39,7 +39,6 @@ from ._sqlalchemy import unwrap_sqlalchemy
 from ._stored_schedules import ScheduleInfo
 from ._task import AsyncTask, Task
 from ._typing import P, R, Duration, Exceptions
-from ._warnings import BITS
 
 if TYPE_CHECKING:
     import asyncio
@@ -80,7 +79,6 @@ class Queue:
         self.path, self.token, self.name = None if inline else path, token, name
         self._files = Files.of(ca, client_cert, client_key) if uses_tls(path) else Files()
         self._outboxes = Outboxes(path, token, name, schema, self._files)
-        self._rejections = Rejections(self._outboxes.sql.close)
         self.tasks: Dict[str, Task[Any, Any]] = {}
         self._remote: Dict[str, Shape] = {}
         self._schedules: Dict[str, _schedule.Schedule] = {}
@@ -215,16 +213,18 @@ class Queue:
         """The task is checked first, while the caller can still roll back. Only dtss.django calls submit()."""
         spec = made[0]
         with self._submit_deadline():
+            pin_keyed_deadline(spec)
             check_row(made)
             if not (is_postgres(tx) and is_remote(self.path)):  # A PostgreSQL store needs no running scheduler.
                 self._hub_to_submit()
             if spec.key is None:  # A key compares the delay.
                 use_start_times(made)
             self._outboxes.check_cell(spec)
-            row = self._outboxes.insert(tx, as_json(spec, getattr(made, "refs", ())), payload_of(spec))
-        if spec.key is not None and not spec.flags & c.DTSS_SPEC_UNIQUE and not spec.allow & BITS["rejected_late"]:
-            self._rejections.watch(row, spec.name.decode())
-        return row
+            return self._outboxes.insert(tx, as_json(spec, getattr(made, "refs", ())), payload_of(spec))
+
+    def _defer_to_commit(self, action: Callable[[], None]) -> bool:
+        """Return True if the caller's transaction will run the action after its commit. Only dtss.django knows one."""
+        return False
 
     async def _submit_aside(self, submit: Callable[[], R]) -> R:
         if self._is_inline:
@@ -257,7 +257,6 @@ class Queue:
     def _forked(self) -> None:
         """A child joins as a program of its own; tasks in memory are its parent's."""
         self._lock, self._joining = threading.Lock(), threading.Lock()
-        self._rejections = Rejections(self._outboxes.sql.close)
         if self._own is not None and not self._is_inline:
             self._own.forked()
             self._own = None

@@ -30,12 +30,15 @@ import pytest
 
 from . import Queue, Task, Uncommitted
 from . import _async_tx, _loop
-from ._exceptions import Error
+from ._declared import DTSS_E_STATE
+from ._exceptions import Error, Refused, Rejected
 from ._inline import InlineHub, Run
 from ._postgres import REF_LABEL, Row, _Reader, commit_probe, driver_of
-from ._records import Work
+from ._records import View, Work
 from ._row_check import check_row
-from ._spec import Packed
+from ._spec import Packed, _pairs, pairs_of, payload_of, spec_from
+
+REFUSED_LABEL = "dtss:refused"
 
 
 class Killed(BaseException):
@@ -118,21 +121,57 @@ class Inline(InlineHub):
         made = task._row_spec(call, group, lambda job: str(id(job)) if callable(getattr(job, "_id", 0)) else None)
         check_row(made)
         linked = functools.partial(task._linked, made, call, group)
-        if hasattr(tx, "postpone"):  # a transaction of dtss.django
-            row: Row = tx.postpone(made, lambda: task._submit(linked()))
-            return row if getattr(task.queue, "on_commit") else self._row(row)
-        committed = (tx.committed if isinstance(tx, _AsyncProbe) else
-                     commit_probe(tx) if driver_of(tx) else _sqlite_commit_probe(tx))
+        is_postponed = hasattr(tx, "postpone")  # a transaction of dtss.django
+        if is_postponed and getattr(task.queue, "on_commit"):
+            return cast(Row, tx.postpone(made, lambda: task._submit(linked())))
+        rejections: List[str] = []
 
-        @functools.lru_cache(maxsize=None)
+        def accept() -> List[int]:
+            try:
+                return task._submit(linked())
+            except Refused as error:
+                rejections.append(str(error))
+            except Rejected:
+                rejections.append("after_refs: a row that this one depends on was rejected or does not exist")
+            self._report_rejection(task.queue, made[0], rejections[0])
+            return [0]
+
+        if is_postponed:
+            accepted = tx.postpone(made, accept)
+        else:
+            committed = (tx.committed if isinstance(tx, _AsyncProbe) else
+                         commit_probe(tx) if driver_of(tx) else _sqlite_commit_probe(tx))
+
+            @functools.lru_cache(maxsize=None)
+            def accepted() -> int:
+                if committed():
+                    return accept()[0]
+                raise Uncommitted()
+
+            self._later.append(accepted)
+
         def job_id() -> int:
-            if committed():
-                specs = linked()
-                return self.of(task.queue).submit(specs, 1)[0]
-            raise Uncommitted()
+            id: int = accepted()
+            if rejections:
+                raise Rejected(f"the scheduler rejected the job: {rejections[0]}")
+            return id
 
-        self._later.append(job_id)
         return self._row(job_id)
+
+    def _report_rejection(self, queue: Queue, row: Any, reason: str) -> None:
+        """As a scheduler does, add a failed job that has the row's arguments, but neither its key nor its group."""
+        spec = spec_from(row, payload_of(row))[0]
+        labels = {name: value for name, value in pairs_of(row.labels, row.label_count).items() if name != "group"}
+        spec.labels, spec.label_count = _pairs({**labels, REFUSED_LABEL: reason})
+        spec.key, spec.after_count = None, 0
+        run = self._add(queue, spec)
+        run.finish(View("failed", True, "start_failed", 0, reason, reason="start_failed"))
+        self.runs.append(run)
+
+    def retry(self, id: int) -> int:
+        if REFUSED_LABEL in self._run(id).labels:
+            raise Refused(DTSS_E_STATE, f"job {id} only reports a rejected submission; correct it and submit it again")
+        return super().retry(id)
 
     def _row(self, job_id: Callable[[], Optional[int]]) -> Row:
         ref = f"row-{uuid.uuid4().hex}"

@@ -166,4 +166,4 @@ def test_a_row_needs_the_rows_that_it_depends_on(on_file, db):
         child = show.submit(invert.options(key="taken").submit(2, tx=db), tx=db)
     with pytest.raises(dtss.Error, match="a row that this one depends on was rejected"):
         child.id
-    assert len(on_file.jobs()) == 1
+    assert [job.state for job in on_file.jobs()] == ["failed", "failed", "failed", "ready"]

@@ -154,7 +154,7 @@ def test_a_committed_key_matches_after_a_deploy_has_changed_the_policy(on_file, 
     old = task.options(key="k").submit(1)
     if is_finished:
         on_file.work(until_idle=True)
-    new, db = task.options(key="k", retries=3, priority=1, allow=["rejected_late"]), sqlite3.connect("shop.db")
+    new, db = task.options(key="k", retries=3, priority=1), sqlite3.connect("shop.db")
     same, other = new.submit(1, tx=db), new.submit(2, tx=db)
     dependent = task.submit(same, tx=db)
     db.commit()

@@ -10,14 +10,13 @@ from contextlib import closing, contextmanager
 import dtss
 import pytest
 from dtss import _declared as c
-from dtss import _native, _rejections
+from dtss import _native
 
 
 @contextmanager
 def codes(*expected):
     with warnings.catch_warnings(record=True) as found:
         warnings.simplefilter("always", dtss.DtssWarning)
-        warnings.filterwarnings("ignore", category=dtss.DtssWarning, module=r".*test_(?!warnings)")  # late ones
         yield found
     assert [(each.message.code, each.filename) for each in found] == [(code, __file__) for code in expected]
 
@@ -158,19 +157,6 @@ def test_the_stored_warnings_of_a_job(on_file):
     assert [(each.subject, str(each)) for each in job.info().warnings] == [("attempt", str(found[0].message))]
     assert job.info().error is None
     assert [len(each.warnings) for each in on_file.jobs()] == [1, 0, 1]
-
-
-def test_a_key_conflict_after_the_commit(place, on_file, monkeypatch):
-    monkeypatch.setattr(_rejections, "CHECK_S", 0.05)
-    task = on_file.task(name="f", key="k")(lambda value: None)
-    task.submit(1)
-    with closing(sqlite3.connect("shop.db")) as db, codes("rejected_late") as found:
-        with db:
-            task.options(strict=True).submit(1, tx=db)
-            task.options(allow=["rejected_late"]).submit(2, tx=db)
-            task.submit(3, tx=db)
-        place.until(lambda: not on_file._rejections._rows)
-    assert "f: its transaction has committed, but the scheduler rejected the job: key" in str(found[0].message)
 
 
 def test_a_dependency_on_a_debounced_job(on_file):

@@ -165,30 +165,54 @@ def test_the_advice_on_tokens(atomic_project, monkeypatch):
     """)
 
 
-def test_cancelling_in_a_transaction_warns(atomic_project):
+def test_cancelling_follows_the_transaction(atomic_project):
     atomic_project.write("shop/tasks.py", TASKS)
     atomic_project.run("""
-        import unittest
-        job = note.options(delay=60).submit("first")
-        with unittest.TestCase().assertLogs("dtss") as logs, transaction.atomic():
-            job.cancel()
-        assert "rollback" in logs.output[0]
-    """)
-
-
-def test_a_key_conflict_after_the_commit_causes_a_warning(atomic_project):
-    atomic_project.write("shop/tasks.py", TASKS)
-    atomic_project.run("""
-        import time, warnings
-        dtss._rejections.CHECK_S = 0.05
-        note.options(key="k").submit("first")
-        with warnings.catch_warnings(record=True) as found:
+        from asgiref.sync import async_to_sync
+        for cancel in dtss.Job.cancel, async_to_sync(dtss.Job.acancel):
+            job = note.options(delay=600).submit("first")
             with transaction.atomic():
-                note.options(key="k").submit("second")
-            while q._rejections._rows:
-                time.sleep(0.01)
-        assert [(each.message.code, each.filename) for each in found] == [("rejected_late", "<string>")]
+                cancel(job)
+                transaction.set_rollback(True)
+            assert job.state == "delayed"
+            with transaction.atomic():
+                cancel(job)
+            assert job.state == "cancelled"
+            with transaction.atomic(), pytest.raises(dtss.Refused, match="already finished"):
+                cancel(job)
     """)
+
+
+def test_a_key_conflict_after_the_commit_becomes_a_failed_job(atomic_project):
+    atomic_project.write("shop/tasks.py", TASKS)
+    atomic_project.run("""
+        note.options(key="k").submit("first")
+        with transaction.atomic():
+            job = note.options(key="k").submit("second")
+        with pytest.raises(dtss.Error, match="rejected the job: key"):
+            job.id
+        failed, = q.jobs(state="failed")
+        assert b"second" in failed.payload and failed.error.startswith("key: ")
+    """)
+
+
+@pytest.mark.parametrize("on_commit", [False, True])
+def test_a_deadline_counts_from_the_submission(atomic_project, on_commit):
+    atomic_project.write("shop/tasks.py", TASKS)
+    atomic_project.configure(f"DTSS['on_commit'] = {on_commit}")
+    atomic_project.run("""
+        import time
+        with transaction.atomic():
+            first = note.submit("first")
+            jobs = [note.options(expires=0.5, **more).submit("late")
+                    for more in ({}, {"key": "a"})]
+            time.sleep(0.5)
+        work()
+        for job in jobs:
+            with pytest.raises(dtss.Failed, match="expired"):
+                job.result(30)
+    """)
+    assert atomic_project.read("notes").split() == ["first"]
 
 
 @pytest.mark.parametrize("on_commit", [False, True])
@@ -247,13 +271,18 @@ def test_an_inline_async_job_uses_the_transaction_of_the_test(project):
     project.python("-m", "pytest", "test_inline.py")
 
 
-def test_an_event_loop_that_hides_the_transaction_warns(project):
+def test_an_event_loop_that_hides_the_transaction_is_refused(project):
     project.write("shop/tasks.py", TASKS)
     project.run("""
         import asyncio
         async def blocking(word):
             note.submit(word)
         for submit in note.asubmit, blocking:
-            with transaction.atomic(), pytest.warns(dtss.DtssWarning, match="outside the enclosing atomic"):
+            with transaction.atomic(), pytest.raises(dtss.Error, match="use async_to_sync"):
                 asyncio.run(submit("early"))
+        assert not q.jobs()
+        job = note.options(delay=600).submit("later")
+        with transaction.atomic(), pytest.raises(dtss.Error, match="use async_to_sync"):
+            asyncio.run(job.acancel())
+        assert job.state == "delayed"
     """)

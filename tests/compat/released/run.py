@@ -79,7 +79,20 @@ def go_product(tree: Path) -> list[Path]:
     return [file for file in files if not file.name.endswith("_test.go")]
 
 
+def drop_deleted_imports(file: Path) -> None:
+    """Remove the imports of private modules that no longer exist, so that only the tests that use them fail."""
+    def exists(name: str) -> bool:
+        return not name.startswith("_") or (Path(os.environ["DTSS_PYTHON"]) / f"dtss/{name}.py").exists()
+
+    def repaired(line: re.Match[str]) -> str:
+        names = ", ".join(filter(exists, line[1].split(", ")))
+        return f"from dtss import {names}" if names else ""
+
+    file.write_text(re.sub(r"^from dtss import (\w+(?:, \w+)*)$", repaired, file.read_text(), flags=re.M))
+
+
 def run_python(file: Path) -> list[Outcome]:
+    drop_deleted_imports(file)
     with tempfile.TemporaryDirectory(prefix="dtss-", dir="/tmp") as work:  # The path of a socket must be short.
         status, output = run(sys.executable, "-m", "pytest", "-q", "-p", "no:cacheprovider", "--tb=short",
                              f"--basetemp={work}/t", f"--junitxml={work}/report.xml", file, cwd=Path(work),

@@ -6,6 +6,7 @@ from __future__ import annotations
 import functools
 import importlib
 import os
+import time
 from contextlib import nullcontext
 from typing import Any, Callable, List, Mapping, Optional, TypeVar, cast
 
@@ -22,13 +23,13 @@ from .._exceptions import BadTransaction
 from .._access import MEMORY, is_remote
 from .._attempt import log
 from .._declared import DTSS_LABELS_MAX
+from .._expiry import pin_keyed_deadline, shorten_deadline
 from .._inline_context import lending_loop, outside_event_loop
 from .._options import _flag
 from .._postgres import REF_LABEL, Row
 from .._row_check import check_row
 from .._spec import _pairs, pairs_of, use_start_times
 from .._step_django import is_atomic, note_use
-from .._warnings import DtssWarning, warn
 from . import _discovery
 
 R = TypeVar("R")
@@ -47,8 +48,10 @@ class Postponed:
         self.submit, self.made = submit, made
         self.__qualname__ = "dtss.django.submit"  # Django logs the name of a callback that fails.
         self.ids: List[int] = []
+        self.submitted_at = time.monotonic()
 
     def __call__(self) -> None:
+        shorten_deadline(self.made[0], self.submitted_at)
         self.ids = self.submit()
 
     def job_id(self) -> int:
@@ -83,12 +86,12 @@ class DjangoTransaction:
         return Row(postponed.job_id, postponed.ref)
 
 
-def _warn_of_hidden_transaction() -> None:
+def _refuse_hidden_transaction() -> None:
     """While a thread runs an event loop, Django hides the connections of that thread's synchronous code."""
     hidden = getattr(connections._connections, "_storage", None)
     if any(hasattr(hidden, alias) and is_atomic(getattr(hidden, alias)) for alias in connections):
-        warn([DtssWarning("the job is submitted outside the enclosing atomic() block, and runs even after a rollback; "
-                          "use async_to_sync() instead of asyncio.run()")])
+        raise Error("under asyncio.run(), a job cannot be submitted or cancelled in the enclosing atomic() block, so a "
+                    "rollback would not undo that; use async_to_sync() instead of asyncio.run()")
 
 
 class ProjectQueue(Queue):
@@ -130,9 +133,15 @@ class ProjectQueue(Queue):
         opened = [each for each in connections.all(initialized_only=True)
                   if each.in_atomic_block or (each.connection is not None and not each.autocommit)]
         if not opened:
-            _warn_of_hidden_transaction()
+            _refuse_hidden_transaction()
             return None
         return DjangoTransaction(next((each for each in opened if each.alias == self.database), opened[0]))
+
+    def _defer_to_commit(self, action: Callable[[], None]) -> bool:
+        tx = self._transaction(None)
+        if tx is not None:
+            tx.connection.on_commit(action)
+        return tx is not None
 
     def _ref_of(self, tx: Any, job: Any) -> Optional[str]:
         if not isinstance(tx, DjangoTransaction):
@@ -149,6 +158,7 @@ class ProjectQueue(Queue):
             return super()._insert(tx, made, submit)
         connection = tx.connection
         if self.on_commit:
+            pin_keyed_deadline(made[0])
             check_row(made)
             with self._submit_deadline():
                 self._hub_to_submit()
@@ -185,7 +195,7 @@ class ProjectQueue(Queue):
         if self._is_inline:
             with lending_loop(self._lifecycle):
                 return cast(R, await sync_to_async(submit)())
-        _warn_of_hidden_transaction()
+        _refuse_hidden_transaction()
         return cast(R, await sync_to_async(submit)())
 
 
