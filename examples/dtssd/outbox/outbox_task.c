@@ -10,6 +10,7 @@
 #include "common/names.h"
 
 #define INPUTS_TAG "dtss:inputs"
+#define SQL_CALL_HEADER "dtss-sql"
 #define ROW_START "{\"$row\":"
 #define DEADLINE_PRECISION 1000 /* A deadline is kept as it is if the row has waited for at most this fraction of it. */
 #define OVERDUE_DELAY_MS 60000  /* Without a delay, an idle worker would get the task within the shortest deadline. */
@@ -83,6 +84,38 @@ int outbox_task_link(struct outbox_task *task, struct dtss_task_spec *spec)
 	return 0;
 }
 
+/* Returns 1 if a tag names a call of the task's function, as in "resize(path,width)". */
+static int is_call(const json_t *json)
+{
+	const char *name = json_string_value(json_object_get(json, "name"));
+	const json_t *tags = json_object_get(json, "tags");
+
+	for (size_t i = 0; name && i < json_array_size(tags); i++) {
+		const char *tag = json_string_value(json_array_get(tags, i));
+
+		if (tag && strncmp(tag, name, strlen(name)) == 0 && tag[strlen(name)] == '(')
+			return 1;
+	}
+	return 0;
+}
+
+/*
+ * A Python worker checks the limits of a call that its own package has not submitted. That package's rows always have
+ * retry.backoff_ms_max, but the stored task no longer shows whether the row had it.
+ */
+static int mark_sql_call(json_t *json)
+{
+	json_t *headers = json_object_get(json, "headers");
+
+	if (!is_call(json) || json_object_get(json_object_get(json, "retry"), "backoff_ms_max"))
+		return 0;
+	if (!headers && json_object_set_new(json, "headers", headers = json_object()) != 0)
+		return DTSS_E_NOMEM;
+	if (!json_is_object(headers) || json_object_size(headers) >= DTSS_HEADERS_MAX)
+		return 0;
+	return json_object_set_new(headers, SQL_CALL_HEADER, json_string("1")) == 0 ? 0 : DTSS_E_NOMEM;
+}
+
 /* The HTTP API requires a command. A row with a payload needs none, so it has a stand-in while it is checked. */
 int outbox_task_read(struct outbox_task *task, const char *text, size_t len, int has_payload,
 		     const struct outbox_refs *refs, struct dtss_task_spec *ret_spec)
@@ -100,6 +133,8 @@ int outbox_task_read(struct outbox_task *task, const char *text, size_t len, int
 		return rc;
 	for_program = has_payload && json_is_object(task->json) && !json_task_is_command(task->json);
 	if (for_program && json_object_set_new(task->json, "argv", json_pack("[s]", "-")) != 0)
+		return DTSS_E_NOMEM;
+	if (for_program && mark_sql_call(task->json) != 0)
 		return DTSS_E_NOMEM;
 	rc = json_read_task(&task->reader, task->json, ret_spec);
 	if (rc == 0 && for_program) {

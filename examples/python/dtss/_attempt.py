@@ -16,7 +16,7 @@ from types import CoroutineType
 from typing import TYPE_CHECKING, Any, AsyncIterator, Callable, Dict, Iterator, Optional, Protocol, Set, Tuple, Type
 
 from . import _declared as c
-from . import _findings, _inputs, _loop, _options, _schedule
+from . import _findings, _inputs, _loop, _options, _schedule, _task_limits
 from ._control import Fatal, Retry, Snooze
 from ._errors import message_of, trace_of
 from ._exceptions import Error, Outage, Refused, Stopped, StopReason, Unstorable, outages
@@ -30,7 +30,7 @@ from ._native import Hub
 from ._records import DECLINED, SUCCEEDED, Outcome, Work
 from ._safe_points import interruptible
 from ._spec import (CHANGED_HEADER, CONVERTED_HEADER, DEFAULTS_HEADER, EXPIRES_HEADER, NIL_HEADER, ORDER_HEADER,
-                    PER_CALL_HEADER, UNSET_HEADER)
+                    PER_CALL_HEADER, SQL_HEADER, UNSET_HEADER)
 from ._warnings import codes_in
 
 if TYPE_CHECKING:
@@ -185,6 +185,7 @@ class Attempt:
                           if name in self.headers} if self.headers else {}
         self.headers.pop(DEFAULTS_HEADER, "")
         self.headers.pop(PER_CALL_HEADER, "")
+        self.headers.pop(SQL_HEADER, "")
         self._expires = self.headers.pop(EXPIRES_HEADER, "")
         self._host, self._task, self._work = host, task, work
         self._has_arguments = False  # A stop cannot have caused an earlier failure.
@@ -370,8 +371,8 @@ class Attempt:
         else:
             args, kwargs = task.shape.unpack(work.payload, work.tag)
         self._has_arguments = True
-        if NIL_HEADER in self._encoding and not task._limits_checked:
-            self._check_limits()
+        if task._has_limits:
+            _task_limits.check(task, work, args, kwargs)
         return self._invoke(args, kwargs, drive)
 
     def _invoke(self, args: Tuple[Any, ...], kwargs: Dict[str, Any], drive: Callable[[Any], Any]) -> Any:
@@ -381,17 +382,6 @@ class Attempt:
             return hooks.run(Call(task.name, self._work.queue, args, kwargs, self.headers), task.function, drive)
         value = interruptible(task.function, *args, **kwargs)
         return drive(value) if isinstance(value, CoroutineType) else value
-
-    def _check_limits(self) -> None:
-        """A Go program cannot see the decorator. The check needs a request, so it covers only a task's first job."""
-        task, options = self._task, self._task._options
-        task._limits_checked = True
-        for name in "concurrency", "rate":
-            if (getattr(options, name) or name in options.computed) and "lost_options" not in options.allow:
-                with suppress(Error, TimeoutError), deadline(time.monotonic() + 1):
-                    if not task.queue._hub.describe(self.job, lambda job: int(getattr(job.spec[0], f"{name}_count"))):
-                        log.warning("dtss: job %d (%s) comes from Go and ignores the decorator's %s=; set that limit "
-                                    "in its dtss.Task too (the default key is the name)", self.job, task.name, name)
 
     def _failure(self, error: BaseException) -> Outcome:
         import asyncio

@@ -20,7 +20,7 @@ from . import _signals
 from ._fork import instances
 
 THREADS_S = 2.0  # A thread that does not end must leave time for the exit handlers.
-# A program creates these when it is imported, so their exit handlers are the parent's. They empty their buffers at a fork.
+# A program creates these when it is imported, so their exit handlers are the parent's. A fork empties them.
 PROVIDERS = (("opentelemetry.sdk.trace", "TracerProvider"), ("opentelemetry.sdk.metrics", "MeterProvider"),
              ("opentelemetry.sdk._logs", "LoggerProvider"))
 

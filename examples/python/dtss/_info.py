@@ -12,7 +12,7 @@ from . import _options
 from ._exceptions import Refused, lacks_cell
 from ._native import Hub, T
 from ._records import view_of
-from ._spec import CHANGED_HEADER, PER_CALL_HEADER, pairs_of, texts_of
+from ._spec import CHANGED_HEADER, PER_CALL_HEADER, SQL_HEADER, pairs_of, texts_of
 from ._warnings import DtssWarning, listed
 
 if TYPE_CHECKING:
@@ -141,7 +141,7 @@ def info_of(entry: Any) -> JobInfo:
     not_before, started, finished = (_time(ns) if ns else None
                                      for ns in (task.not_before_ns, task.started_ns, task.finished_ns))
     headers = {name: value for name, value in pairs_of(spec.headers, spec.header_count).items()
-               if name not in (CHANGED_HEADER, PER_CALL_HEADER)}
+               if name not in (CHANGED_HEADER, PER_CALL_HEADER, SQL_HEADER)}
     return JobInfo(view.id, _text(spec.name), _text(spec.queue), view.state, spec.priority, view.attempts, task.snoozes,
                    view.detail or None, progress, _time(view.created_ns), not_before, started, finished,
                    ctypes.string_at(spec.payload, spec.payload_len), _text(spec.key) or None,

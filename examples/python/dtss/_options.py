@@ -4,9 +4,8 @@ from __future__ import annotations
 
 import inspect
 import re
-from contextlib import suppress
 from datetime import datetime, timedelta
-from typing import (Any, Callable, Dict, Iterable, Iterator, List, Mapping, NamedTuple, Optional, Sequence, Tuple, Type,
+from typing import (Any, Callable, Dict, Iterable, List, Mapping, NamedTuple, Optional, Sequence, Tuple, Type,
                     Union)
 
 from . import _declared as c
@@ -185,6 +184,7 @@ CHECKS: Dict[str, Check] = {
 CELERY = {"eta": "at", "countdown": "delay", "max_retries": "retries", "time_limit": "timeout",
           "autoretry_for": "retries= together with retry_on", "retry_backoff": "backoff",
           "retry_backoff_max": "backoff_max", "soft_time_limit": "soft_timeout"}
+LIMITS = ("concurrency", "rate")
 # These options cannot be computed from the arguments.
 FIXED = ("retries", "backoff", "backoff_max", "backoff_factor", "timeout", "after", "tx")
 
@@ -205,6 +205,23 @@ class Computed:
 
     def __call__(self, arguments: Mapping[str, Any]) -> Any:
         return self.function(**{name: arguments[name] for name in self.names})
+
+
+class MergedLimit(Computed):
+    """Returns the checked keys of two values of a limit. For a key that both have, the later value counts."""
+
+    def __init__(self, option: str, *parts: Union[Computed, Mapping[Any, Any]]) -> None:
+        self.option, self.parts = option, parts
+
+    def __call__(self, arguments: Mapping[str, Any]) -> Dict[Any, Any]:
+        merged: Dict[Any, Any] = {}
+        for part in self.parts:
+            limits = part(arguments) if isinstance(part, Computed) else part
+            if type(part) is Computed:
+                limits = CHECKS[self.option](self.option, limits)
+            # None and the task's name are the same key, and the one that comes last in the dict counts.
+            merged = {**{key: limit for key, limit in merged.items() if key not in limits}, **limits}
+        return merged
 
 
 class Options(NamedTuple):
@@ -239,7 +256,6 @@ class Options(NamedTuple):
     strict: bool = False
     allow: Sequence[str] = ()
     computed: Mapping[str, Computed] = NOTHING
-    replaced: Mapping[str, Any] = NOTHING  # the concurrency or rate, possibly Computed, that options() has replaced
 
     def changed(self, changes: Mapping[str, Any], parameters: Sequence[str] = ()) -> Options:
         values: Dict[str, Any] = {}
@@ -264,22 +280,22 @@ class Options(NamedTuple):
         return self._replace(computed=computed, **values)
 
     def overridden(self, changes: Mapping[str, Any], parameters: Sequence[str]) -> Options:
-        """Like changed(), but remember replaced limits. Removing a limit explicitly forgets them."""
+        """Like changed(), but the keys of a limit are added to the earlier ones. None removes all of them."""
         options = self.changed(changes, parameters)
-        if "concurrency" not in changes and "rate" not in changes:
-            return options
-        earlier = {name: self.computed.get(name, getattr(self, name)) for name in ("concurrency", "rate")}
-        return options._replace(replaced={name: old for name in earlier if changes.get(name, name in self.replaced)
-                                          if (old := self.replaced.get(name, earlier[name]))})
+        for name in LIMITS:
+            if changes.get(name) is None or not (earlier := self.limit(name)):
+                continue
+            merged = MergedLimit(name, earlier, options.limit(name))
+            if name in self.computed or name in options.computed:
+                options = options._replace(computed={**options.computed, name: merged})
+            else:
+                values: Dict[str, Any] = {name: merged({})}
+                options = options._replace(**values)
+        return options
 
-    def lost_keys(self, task: str, arguments: Mapping[str, Any]) -> Iterator[Tuple[str, str]]:
-        """Yield each option and key that the decorator has and these resolved options lack."""
-        for name, old in self.replaced.items():
-            kept = [task if key is None else key for key in getattr(self, name)]
-            with suppress(Exception):  # The replaced function may not apply to these arguments.
-                for key in CHECKS[name](name, old(arguments)) if isinstance(old, Computed) else old:
-                    if (task if key is None else key) not in kept:
-                        yield name, key or task
+    def limit(self, name: str) -> Union[Computed, Mapping[Any, Any]]:
+        """Return the concurrency or the rate, or the function that computes it."""
+        return self.computed.get(name) or getattr(self, name)
 
     def own_group(self) -> Optional[str]:
         """Return the group that the caller has chosen, with the option or with its label."""
@@ -291,4 +307,6 @@ class Options(NamedTuple):
         return self.group or label
 
     def resolved(self, arguments: Mapping[str, Any]) -> Options:
-        return self.changed({name: compute(arguments) for name, compute in self.computed.items()})
+        values = {name: compute(arguments) for name, compute in self.computed.items()}
+        merged = {name: values.pop(name) for name in LIMITS if isinstance(self.computed.get(name), MergedLimit)}
+        return self.changed(values)._replace(computed=NOTHING, **merged)

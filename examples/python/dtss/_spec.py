@@ -26,6 +26,7 @@ DEFAULTS_HEADER = "dtss-defaults"  # For Go. In the payload, they would change t
 ORDER_HEADER = "dtss-order"  # The JSON of a NamedTuple lacks the names of its fields.
 NIL_HEADER = "dtss-nil"  # Go sets it: null may stand for an empty collection.
 CHANGED_HEADER = "dtss-changed"  # It names an argument that has lost a part, so that the worker stores a warning.
+SQL_HEADER = "dtss-sql"  # dtssd sets it for a call in a row that this package has not written.
 PER_CALL_HEADER = "dtss-per-call"  # It lists the options of the decorator that options() has replaced; see _stale.py.
 
 
@@ -158,15 +159,18 @@ def _pairs(values: Mapping[str, str]) -> Tuple[Any, int]:
     return _array(c.dtss_pair, [(name.encode(), value.encode()) for name, value in values.items()])
 
 
-def _set_limits(spec: Any, name: str, options: Options) -> None:
-    def key(given: Optional[str]) -> bytes:
-        return (name if given is None else given).encode()
+def set_limits(spec: Any, name: str, options: Options) -> None:
+    """Replace the concurrency and rate keys. The key None stands for the task's name."""
+    def by_key(limits: Mapping[Any, Any]) -> Dict[bytes, Any]:
+        return {(name if key is None else key).encode(): limit for key, limit in limits.items()}
 
-    spec.concurrency, spec.concurrency_count = _array(
-        c.dtss_resource, [(key(given), limit) for given, limit in options.concurrency.items()])
-    spec.rates, spec.rate_count = _array(c.dtss_rate, [(key(given), *rate) for given, rate in options.rate.items()])
+    spec.concurrency, spec.concurrency_count = _array(c.dtss_resource, list(by_key(options.concurrency).items()))
+    spec.rates, spec.rate_count = _array(c.dtss_rate, [(key, *rate) for key, rate in by_key(options.rate).items()])
+
+
+def _set_debounce(spec: Any, name: str, options: Options) -> None:
     for given, seconds in options.debounce.items():
-        spec.debounce, spec.debounce_ms = key(given), round(seconds * 1000)
+        spec.debounce, spec.debounce_ms = (name if given is None else given).encode(), round(seconds * 1000)
     if options.debounce_max and not options.debounce:
         raise ValueError(f"debounce_max={options.debounce_max!r}: this option requires debounce=")
     spec.debounce_max_ms = round((options.debounce_max or 0) * 1000)
@@ -232,5 +236,6 @@ def base_spec(name: str, queue: str, options: Options, group: Optional[str], tag
     if options.fair_key is not None:
         spec.fair_key = options.fair_key.encode()
     if options.concurrency or options.rate or options.debounce or options.debounce_max:
-        _set_limits(spec, name, options)
+        set_limits(spec, name, options)
+        _set_debounce(spec, name, options)
     return spec

@@ -5,19 +5,20 @@ from __future__ import annotations
 import functools
 import inspect
 import itertools
+import time
 import uuid
 from datetime import datetime
 from typing import (TYPE_CHECKING, Any, Callable, Coroutine, Dict, Generic, Iterable, List, Literal, Mapping, Optional,
                     Protocol, Tuple, TypeVar, Union, cast, overload)
 
 from . import _declared as c
-from . import _async_tx, _inputs, _keys, _stale, _steps, _unique
+from . import _async_tx, _inputs, _keys, _stale, _steps, _task_limits, _unique
 from ._attempt import current, log
 from ._call import RawShape, Shape
 from ._exceptions import Error, Refused, because
 from ._findings import Policy
 from ._job import Job, Jobs
-from ._options import Options
+from ._options import LIMITS, Options
 from ._outbox import CELL_SHIFT
 from ._safe_points import interruptible
 from ._spec import DEFAULTS_HEADER, SUBMIT_MANY_MAX, Packed, base_spec, spec_from, specs, with_unique_key
@@ -45,7 +46,9 @@ class Task(Generic[P, R]):
         self.shape, self._raw, self._retry_on = shape, isinstance(shape, RawShape), retry_on
         self._soft_timeout: Optional[float] = None  # Only the registered task has it, because the worker applies it.
         self._needs_retries = False  # The decorator has retry_on=, and leaves retries= to each call.
-        self._limits_checked = False
+        self._has_limits = any(map(options.limit, LIMITS))
+        self._defined_ns = time.time_ns()  # Later jobs from other clients must have the task's limits.
+        self._has_merged_limits = False  # options() has added keys to earlier ones.
         self._decorator = options  # The copies that options() makes keep these options.
         self._per_call, self._announced = "", options  # which of them a copy replaces; its options with that header
         self._policy = Policy(options.strict, options.allow)
@@ -111,8 +114,6 @@ class Task(Generic[P, R]):
         options = self._options
         if options.computed:
             options = options.resolved(self.shape.arguments(args, kwargs))
-        if options.replaced and "lost_options" not in options.allow:
-            self._check_keys(options, self.shape.arguments(args, kwargs))
         if hooks:
             args, kwargs, options = self.queue._before_submit(self.name, args, kwargs, options)
         if hooks and self._per_call:  # Calls that share their options also share the work of converting them.
@@ -128,12 +129,6 @@ class Task(Generic[P, R]):
             _unique.warn_if_own(self, call)
         return call
 
-    def _check_keys(self, options: Options, arguments: Mapping[str, Any]) -> None:
-        for name, key in list(options.lost_keys(self.name, arguments)):
-            text = (f"{self.name}: options({name}=) drops the task's key {key!r}; include that key, or remove it "
-                    f"first with options({name}=None)")
-            self._warn(options, "lost_options", text)
-
     def _warn(self, options: Options, code: str, text: str) -> None:
         if code not in options.allow:
             if options.strict:
@@ -144,8 +139,9 @@ class Task(Generic[P, R]):
         try:
             return self.queue._submit(made)
         except Refused as error:
-            if error._job and (ids := _keys.resubmit(self, made, error._job)):
-                return ids
+            for resubmit in (_keys.resubmit, _task_limits.resubmit) if error._job else ():
+                if ids := resubmit(self, made, error._job):
+                    return ids
             raise
 
     def _warn_if_repeated(self, call: Packed) -> None:
@@ -289,6 +285,8 @@ class Task(Generic[P, R]):
             @q.task(concurrency=lambda user: {f"user:{user}": 1})
             def sync(user, path): ...
 
+        The keys of `concurrency` and `rate` are added to those of the decorator; None removes them.
+
         You can change `timeout` only if the task was registered with one.
         """
         registered = self.queue.tasks.get(self.name)
@@ -299,6 +297,8 @@ class Task(Generic[P, R]):
         options = self._options.overridden(changes, self.shape.names)
         copy = Task(self.queue, self.function, self.shape, options, self._retry_on)
         copy._decorator = self._decorator
+        copy._has_merged_limits = self._has_merged_limits or any(
+            changes.get(name) is not None and self._options.limit(name) for name in LIMITS)
         if self.queue.path is not None and (per_call := _stale.replaced(self._decorator, copy._options)):
             copy._per_call, copy._announced = per_call, _stale.with_header(copy._options, per_call)
         return copy

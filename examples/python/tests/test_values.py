@@ -395,13 +395,6 @@ def test_progress_does_nothing_in_a_direct_call(memory):
     assert report() == finish(report.submit()) == "done"
 
 
-@pytest.mark.parametrize("limit", [None, 1])
-def test_a_call_from_go_that_lacks_the_limit_of_the_decorator_warns(on_file, caplog, limit):
-    on_file.task(name="seat", concurrency=1)(lambda: None)
-    finish(foreign(on_file, "seat()", b"{}", headers={"dtss-nil": "empty"}, concurrency=limit))
-    assert ("ignores the decorator's concurrency=" in caplog.text) == (limit is None)
-
-
 @pytest.mark.parametrize("value, annotation", [("a@b.c", List[str]), ("7", int), ([1], Dict[str, int]), (1, str)])
 def test_a_queued_argument_of_another_json_type_warns(on_file, caplog, value, annotation):
     job = on_file.task(name="echo0", remote=True)(lambda value: 0).submit(value)
