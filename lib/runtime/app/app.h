@@ -47,6 +47,7 @@ struct dtss_job {
 	struct hub_entry *entry;  /* the job's snapshot, once it is needed */
 	struct dtss_app *owner;   /* a connection with the attempt's token, once it is needed */
 	atomic_int is_renumbered; /* 1: work->attempt is that of dtss_job_attempt() */
+	int has_repeated_step;    /* 1: that error is the outcome, whatever the handler reports afterwards */
 	int steps_read;
 	uint64_t steps_offset; /* the bytes that this attempt has stored */
 	int steps_error;       /* of an append that may have been stored, after which the offset is unknown */

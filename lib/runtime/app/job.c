@@ -174,10 +174,13 @@ static int job_decide(struct dtss_job *job, uint32_t control, uint64_t delay_ms,
 		delay_ms = 0;
 	}
 	pthread_mutex_lock(&job->lock);
-	job->failed = 1;
-	job->control = control;
-	job->delay_ms = delay_ms;
-	cut_text(job->message, sizeof job->message, message != NULL ? message : "the handler reported a failure");
+	if (!job->has_repeated_step) {
+		job->failed = 1;
+		job->control = control;
+		job->delay_ms = delay_ms;
+		cut_text(job->message, sizeof job->message,
+			 message != NULL ? message : "the handler reported a failure");
+	}
 	pthread_mutex_unlock(&job->lock);
 	return 1;
 }

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: MIT */
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include "runtime/app/app.h"
 
-/* The completed steps of a job; see dtss_steps(7). */
+/* The completed steps of a job; see dtss_steps(7). A step has the job's fence once this attempt has recalled or recorded it. */
 
 /* With the job's lock. Sets *ret_link to the link that points to the step, or to the NULL at the end of the list. */
 static int app_step_find(struct dtss_job *job, const char *name, struct hub_work ***ret_link)
@@ -20,6 +21,22 @@ static int app_step_find(struct dtss_job *job, const char *name, struct hub_work
 	return app_refused(job->app, app_job_note(job, rc), job->work->task, "");
 }
 
+/* With the job's lock. A loop that repeats a name would skip all its items but the first, so the job must not succeed. */
+static int app_step_refuse(struct dtss_job *job, const char *name)
+{
+	const int rc =
+		app_fail(DTSS_E_STATE,
+			 "step \"%s\" was already recalled or recorded in this attempt; give each step its own name, "
+			 "for example by including its arguments",
+			 name);
+
+	job->failed = job->has_repeated_step = 1;
+	job->control = DTSS_CONTROL_FATAL;
+	job->delay_ms = 0;
+	(void)snprintf(job->message, sizeof job->message, "%s", dtss_app_error());
+	return rc;
+}
+
 int dtss_job_recall(struct dtss_job *job, const char *step, void **ret_value, size_t *ret_len)
 {
 	struct hub_work **link;
@@ -30,9 +47,13 @@ int dtss_job_recall(struct dtss_job *job, const char *step, void **ret_value, si
 		return rc;
 	pthread_mutex_lock(&job->lock);
 	rc = app_step_find(job, step, &link);
+	if (rc == 0 && *link != NULL && (*link)->fence == job->work->fence)
+		rc = app_step_refuse(job, step);
 	if (rc == 0 && *link != NULL)
 		rc = ret_value == NULL || (value = app_copy((*link)->payload, (*link)->len)) != NULL ? 1 :
 												       app_no_memory();
+	if (rc == 1 && *link != NULL)
+		(*link)->fence = job->work->fence;
 	if (rc == 1 && ret_value != NULL)
 		*ret_value = value;
 	if (rc == 1 && ret_len != NULL && *link != NULL)
@@ -69,8 +90,10 @@ static int app_step_append(struct dtss_job *job, struct hub_work **link, const s
 
 	if (rc == 0 && (*link = hub_work_new(step, NULL)) == NULL)
 		return app_no_memory();
-	if (rc == 0 && (rc = app_steps_store(job, job->steps_offset == 0 ? job->steps : *link)) == 0)
+	if (rc == 0 && (rc = app_steps_store(job, job->steps_offset == 0 ? job->steps : *link)) == 0) {
+		(*link)->fence = job->work->fence;
 		return 0;
+	}
 	hub_free(*link);
 	*link = NULL;
 	if (rc == DTSS_E_TOO_BIG)

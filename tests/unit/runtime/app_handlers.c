@@ -564,18 +564,14 @@ static int record_one_step_per_attempt(struct dtss_job *job, void *ctx)
 	size_t len;
 
 	(void)ctx;
-	RETURNS(dtss_job_recall(job, "charge", NULL, NULL), attempt > 1, "");
-	RETURNS(dtss_job_recall(job, "ship", NULL, NULL), attempt > 2, "");
+	RETURNS(dtss_job_recall(job, "charge", &value, &len), attempt > 1, "");
 	if (attempt == 1)
-		SUCCEEDS(dtss_job_record(job, "charge", largest, sizeof largest));
-	if (attempt == 2)
-		SUCCEEDS(dtss_job_record(job, "ship", NULL, 0));
-	RETURNS(dtss_job_recall(job, "charge", &value, &len), 1, "");
+		return dtss_job_record(job, "charge", largest, sizeof largest) == 0;
 	ck_assert(len == sizeof largest && memcmp(value, largest, len) == 0 && ((char *)value)[len] == '\0');
 	free(value);
-	if (attempt < 3)
-		return 1;
-	RETURNS(dtss_job_recall(job, "ship", &value, NULL), 1, "");
+	RETURNS(dtss_job_recall(job, "ship", &value, NULL), attempt > 2, "");
+	if (attempt == 2)
+		return dtss_job_record(job, "ship", NULL, 0) == 0;
 	ck_assert_str_eq(value, "");
 	free(value);
 	return app_echo(job, NULL);
@@ -587,6 +583,28 @@ START_TEST(steps_last_for_all_attempts_of_one_job)
 
 	app_result_is(run(record_one_step_per_attempt, 1, "first", options), "first");
 	app_result_is(app_add("job", "second", options), "second");
+}
+END_TEST
+
+/* The first charge fails, so its name is used again. The handler then ignores the error, or asks for a retry. */
+static int charge_in_a_loop(struct dtss_job *job, void *ctx)
+{
+	(void)ctx;
+	ck_assert_uint_eq(dtss_job_attempt(job), 1);
+	RETURNS(dtss_job_recall(job, "charge", NULL, NULL), 0, "");
+	RETURNS(dtss_job_recall(job, "charge", NULL, NULL), 0, "");
+	SUCCEEDS(dtss_job_record(job, "charge", NULL, 0));
+	RETURNS(dtss_job_recall(job, "charge", NULL, NULL), DTSS_E_STATE, "its own name");
+	if (strcmp(dtss_job_payload(job, NULL), "retry") == 0)
+		return dtss_job_retry_after(job, 1, "again");
+	return 0;
+}
+
+START_TEST(a_repeated_step_name_is_fatal)
+{
+	const dtss_task_id id = run(charge_in_a_loop, 1, _i ? "retry" : "", JOB_OPTIONS(.retries = 2, .backoff_ms = 1));
+
+	check_failed(id, 1, "was already recalled or recorded");
 }
 END_TEST
 
@@ -738,6 +756,7 @@ static void add_tests(TCase *tcase)
 	if (app_place <= APP_FILE) /* Elsewhere, another process could run the job. */
 		tcase_add_test(tcase, an_app_explains_that_it_is_closing_or_has_not_started);
 	tcase_add_test(tcase, steps_last_for_all_attempts_of_one_job);
+	tcase_add_loop_test(tcase, a_repeated_step_name_is_fatal, 0, 2);
 	tcase_add_test(tcase, recording_a_step_keeps_those_of_earlier_attempts);
 	tcase_add_loop_test(tcase, a_wait_fails_if_all_threads_wait_for_children, 1, 4);
 	tcase_add_loop_test(tcase, a_job_cannot_wait_for_itself_or_its_dependent, 0, 2);

@@ -52,6 +52,21 @@ def test_a_job_exists_only_after_the_commit(echo: Any, db: Any) -> None:
         echo.queue.job(lost.ref).id
 
 
+@pytest.mark.parametrize("commits", [True, False])
+def test_a_step_must_commit_the_job_that_it_submits(echo: Any, db: Any, commits: bool) -> None:
+    def receipt() -> None:
+        echo.submit(1, tx=db)
+        if commits:
+            db.commit()
+            db.cursor().execute("SELECT 1")
+
+    job = echo.queue.task(name="bill")(echo.queue.step(receipt)).submit()
+    echo.queue.work(until_idle=True)
+    db.rollback()
+    assert job.state == ("succeeded" if commits else "failed")
+    assert commits or "commit inside the step" in job.info().error
+
+
 def test_options_and_jobs_as_arguments(echo: Any, db: Any) -> None:
     limited = echo.options(queue="other", headers={"a": "b"}, labels={"c": "d"}, concurrency=1, rate="100/s:5",
                            fair_key="tenant", prefer_tags=["ssd"])

@@ -8,7 +8,6 @@ import (
 	"context"
 	"database/sql"
 	"errors"
-	"log"
 	"net/http"
 	"os"
 	"os/exec"
@@ -197,16 +196,8 @@ func TestATaskOfAnotherCellFailsBeforeTheCommit(t *testing.T) {
 	must(jobs.Submit(ctx, dtss.Task{Queue: "both", After: parts}))
 }
 
-func logged(t *testing.T) *strings.Builder {
-	var text strings.Builder
-	log.SetOutput(&text)
-	t.Cleanup(func() { log.SetOutput(os.Stderr) })
-	return &text
-}
-
-func TestAStepThatLeavesItsTaskUncommittedWarns(t *testing.T) {
+func TestAStepThatLeavesItsTaskUncommittedFails(t *testing.T) {
 	jobs, db, _ := open(t, os.Getenv("TX_SCHEDULER"), "TX_SCHEMA", "TX_DATABASE")
-	text := logged(t)
 	kind := dtss.Define(dtss.Task{Name: "step"}, func(ctx context.Context, commits bool) (bool, error) {
 		tx := must(db.Begin())
 		defer tx.Rollback()
@@ -216,12 +207,13 @@ func TestAStepThatLeavesItsTaskUncommittedWarns(t *testing.T) {
 			}
 			return 0, nil
 		})
-		return strings.Contains(text.String(), "still open"), err
+		return true, err
 	})
 	go jobs.Work(ctx, 1, dtss.Handlers(kind))
 	for _, commits := range []bool{true, false} {
-		if must(must(kind.Submit(ctx, jobs, commits)).Result(ctx, jobs)) == commits {
-			t.Error(commits, text)
+		_, err := must(kind.Submit(ctx, jobs, commits)).Result(ctx, jobs)
+		if (err == nil) != commits || (err != nil && !strings.Contains(err.Error(), "commit inside the step")) {
+			t.Error(commits, err)
 		}
 	}
 }
