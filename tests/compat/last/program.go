@@ -173,7 +173,7 @@ func warnings() {
 	defer jobs.Close()
 
 	defer work(jobs, 1, dtss.Func(totalWithWarning))()
-	id := must(jobs.Submit(ctx, dtss.Task{Name: "total", Payload: []byte(`{"amount":3,"discount":1}`)}))[0]
+	id := must(jobs.Submit(ctx, dtss.Task{Name: "total", Payload: []byte(`{"amount":3}`)}))[0]
 	fmt.Println(must(dtss.Job[int]{ID: id}.Result(ctx, jobs)))
 	for _, warning := range must(jobs.Info(ctx, id)).Warnings {
 		fmt.Println(warning.Code)

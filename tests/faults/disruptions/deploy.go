@@ -65,7 +65,7 @@ func version(name string) *service {
 			func(r oldRefund) string { return fmt.Sprint(r.Number, r.Amount) })
 		return s
 	}
-	define(s, dtss.Task{Name: "charge", Strict: true}, func(n int) newCharge { return newCharge{n, true} },
+	define(s, dtss.Task{Name: "charge"}, func(n int) newCharge { return newCharge{n, true} },
 		func(c newCharge) string {
 			return fmt.Sprint(c.Number, map[bool]string{true: " dry", false: " real"}[c.DryRun])
 		})
