@@ -39,7 +39,7 @@ func TestWarningsAboutRequests(t *testing.T) {
 	}
 	expect(j.Schedule(ctx, Schedule{When: "1 * * * *", Task: Task{Name: "s"}}))
 	expect(j.Schedule(ctx, Schedule{When: "2 * * * *", Task: Task{Name: "s"}}))
-	expect(j.Schedule(ctx, Schedule{When: "1 * * * *", Task: Task{Name: "s"}}), "schedule_reverted")
+	expect(j.Schedule(ctx, Schedule{When: "1 * * * *", Task: Task{Name: "s"}}))
 }
 
 func TestScheduleWithoutZone(t *testing.T) {

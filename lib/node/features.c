@@ -194,6 +194,7 @@ static int features_work(struct dtss_node *n, struct dtss_time now)
 	}
 	node_parked_resume(n, now);
 	more = node_follow(n, now);
+	more |= n->server != NULL && n->server->settle_declared(n, now);
 	more |= node_runs_work(n, now);
 	more |= node_pending_work(n, now);
 	more |= WITH_CELLS(node_cells_round(n, now));
@@ -222,6 +223,13 @@ static const char *features_token(struct dtss_node *n, const struct dtss_message
 {
 	(void)assign, (void)text;
 	return n->tokens->issue != NULL && WITH_ACCESS(node_attempt_token(n, assign, text)) ? text : NULL;
+}
+
+static void features_event(struct dtss_node *n, const struct dtss_event *event)
+{
+	names_note(n, event);
+	if (event->type == DTSS_EVENT_WORKER && event->to != DTSS_WORKER_ONLINE)
+		n->guests->may_have_departures = 1;
 }
 
 static void features_completion(struct dtss_node *n, struct dtss_time now, const struct dtss_store_done *done)
@@ -280,7 +288,7 @@ static const struct node_hooks features_hooks = {
 	.batch = node_needed_batch,
 	.stored = features_stored,
 	.token = features_token,
-	.event = names_note,
+	.event = features_event,
 	.completion = features_completion,
 	.awaits_store = features_await_store,
 	.due_ns = features_due_ns,

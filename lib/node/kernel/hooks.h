@@ -15,6 +15,7 @@
 #define DTSS_OMIT_CELLS
 #endif
 
+struct plan;
 struct wire_out;
 
 /* Returns 1 if it has taken over the request, and 0 if the request goes on. */
@@ -80,6 +81,9 @@ struct server_hooks {
 	void (*recall)(struct dtss_node *n);     /* asks every worker for a heartbeat now */
 	void (*disconnect)(struct dtss_node *n); /* has every link closed */
 	void (*close)(struct dtss_node *n);
+	/* The schedules that workers declare; see server/declared.h. */
+	void (*declared)(struct dtss_guest *guest, struct dtss_time now, const struct plan *plan);
+	node_phase *settle_declared;
 };
 
 /* The recorder of engine calls; see codec/trace.h. All but begin and round are used only while n->trace.on is set. */

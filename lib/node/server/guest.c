@@ -7,7 +7,7 @@
 #include "core/driver.h"
 #include "node/kernel/warn.h"
 #include "node/kernel/older.h"
-#include "node/server/guest.h"
+#include "node/server/declared.h"
 
 #define GUEST_ANSWER_MIN 512 /* most need no more room */
 
@@ -54,6 +54,7 @@ int dtss_guest_open(struct dtss_guest **ret_guest, struct dtss_node *node, const
 	guest->actor = guest_text(node, c.actor);
 	link_stream_init(&guest->in, &node->mem);
 	link_stream_init(&guest->out, &node->mem);
+	link_stream_init(&guest->declared, &node->mem);
 	guest->next = node->guests->list;
 	if (guest->next != NULL)
 		guest->next->prev = guest;
@@ -78,6 +79,7 @@ static void guest_free(struct dtss_guest *guest)
 	node_guest_assigns_fini(guest);
 	link_stream_fini(&guest->in);
 	link_stream_fini(&guest->out);
+	link_stream_fini(&guest->declared);
 	keep_fini(&guest->keep);
 	n->mem.release(n->mem.ctx, guest, sizeof *guest);
 }
@@ -156,6 +158,7 @@ static void guest_gone(struct dtss_node *n, struct dtss_time now, const struct d
 	last.flags = DTSS_HEARTBEAT_STOPPING;
 	if (guest_replace_worker(n, now, &last) == DTSS_E_NOMEM)
 		node_starve(n, now); /* its leases end by themselves */
+	n->guests->may_have_departures = 1;
 	n->dirty = 1;
 }
 
@@ -184,6 +187,7 @@ void dtss_guest_close(struct dtss_guest *guest, struct dtss_time now, uint32_t e
 		return;
 	n = guest->node;
 	DTSS_ASSERT(!guest->closed);
+	node_declared_store(guest, now);
 	/* The processes that an agent started may outlive it. */
 	if ((end == DTSS_GUEST_GONE && !guest->agent) || guest->left)
 		guest_gone(n, now, guest);

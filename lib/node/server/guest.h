@@ -50,6 +50,8 @@ struct dtss_guest {
 	struct dtss_guest *next_ready; /* that have something to write */
 	struct link_stream in;
 	struct link_stream out;
+	struct link_stream declared; /* schedules that it has stored before it was a worker; see declared.h */
+	uint64_t started_ns;         /* when it was welcomed; 0: its program has reconnected */
 	struct guest_assigns assigns;
 	struct map subscriptions;         /* to unfinished tasks, by ID */
 	struct subscription *completions; /* for its next watch */
@@ -89,6 +91,8 @@ struct node_guests {
 	struct dtss_guest *routed;  /* the program that got the last message, and mostly gets the next; or NULL */
 	uint8_t hash_key[DTSS_IDENTITY_LEN]; /* for both maps: the identity of the store when they were last empty */
 	size_t count;
+	int may_have_departures;   /* 1: node_declared_settle() must look at the workers. */
+	size_t restorations;       /* the requests that it has made */
 	uint64_t held_seq;         /* the lowest of all their assigns; 0: none */
 	uint64_t number;           /* of the last that was told who it is */
 	struct map subscriptions;  /* the first one of each task */

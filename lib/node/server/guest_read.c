@@ -2,7 +2,7 @@
 #include <string.h>
 #include "codec/request.h"
 #include "codec/wire.h"
-#include "node/server/guest.h"
+#include "node/server/declared.h"
 
 /* What a guest sends. */
 
@@ -86,7 +86,9 @@ static int guest_heartbeat(struct dtss_guest *guest, struct dtss_time now, struc
 		node_guest_program_heard(guest, hb);
 	guest->incarnation = hb->incarnation;
 	node_message(n, now, message, guest->worker, 0);
+	node_declared_store(guest, now);
 	if (guest->assigns.first_heartbeat == 0) {
+		n->guests->may_have_departures |= !guest->agent; /* A decision may have waited for this worker. */
 		guest->assigns.first_heartbeat = hb->number;
 		node_guest_assigns_hold(guest);
 	}

@@ -262,6 +262,7 @@ int node_guest_welcome(struct dtss_guest *guest, struct dtss_time now, const uin
 	welcome.worker = guest->worker;
 	welcome.store = n->store->ops->name;
 	welcome.result = rc < 0 ? rc : guest_enter(guest, &hello, &welcome);
+	guest->started_ns = hello.again ? 0 : now.mono_ns;
 	welcome.incarnation = welcome.result == 0 ? guest_incarnation(n, now, guest->worker) : 0;
 	size = link_welcome_encode(&welcome, NULL, 0);
 	room = link_stream_room(&guest->out, size, &cap);

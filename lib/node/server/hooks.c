@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "node/server/guest.h"
+#include "node/server/declared.h"
 
 /* What the kernel asks of the links that the node serves. */
 
@@ -52,8 +52,9 @@ static void server_disconnect(struct dtss_node *n)
 
 void node_server_attach(struct dtss_node *n)
 {
-	static const struct server_hooks hooks = { server_send,   node_guest_agent_moved, server_round,
-						   server_recall, server_disconnect,      node_guests_close };
+	static const struct server_hooks hooks = { server_send,        node_guest_agent_moved, server_round,
+						   server_recall,      server_disconnect,      node_guests_close,
+						   node_declared_note, node_declared_settle };
 
 	if (n->server == NULL)
 		n->guests->matched_seq = n->stored;

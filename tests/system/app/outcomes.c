@@ -80,12 +80,12 @@ static int end(struct dtss_job *job, void *ctx)
 
 int main(int argc, char **argv)
 {
-	const char *stop_ms = getenv("STOP_MS");
+	const char *stop_ms = getenv("STOP_MS"), *when = getenv("WRAPPER_EVERY");
 	struct dtss_app *app;
 
 	if (argc < 2 || dtss_app_open(&app, argv[1], NULL) < 0 || dtss_app_handle(app, "end", end, NULL) < 0 ||
 	    dtss_app_handle(app, "deaf", deaf, NULL) < 0 || dtss_app_handle(app, "call", call, NULL) < 0 ||
-	    dtss_app_start(app, 16) < 0) {
+	    (when != NULL && dtss_app_schedule(app, when, "end", NULL, 0, NULL) < 0) || dtss_app_start(app, 16) < 0) {
 		(void)fprintf(stderr, "%s\n", dtss_app_error());
 		return 1;
 	}

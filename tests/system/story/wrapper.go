@@ -209,6 +209,9 @@ func main() {
 	case "work":
 		work(ctx, jobs, numbers[0], handlers.Handle)
 	case "outcomes":
+		if when := os.Getenv("WRAPPER_EVERY"); when != "" {
+			check(jobs.Schedule(ctx, dtss.Schedule{When: when, Zone: "UTC", Task: dtss.Task{Name: "end"}}))
+		}
 		work(ctx, jobs, 16, func(ctx context.Context, a *dtss.Attempt) ([]byte, error) {
 			if a.Name == "call" {
 				return call(ctx, a)

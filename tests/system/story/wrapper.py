@@ -143,6 +143,8 @@ def outcomes(runner, *_):
     q.task(name="call", raw=True)(call)
     q.task(name="end", raw=True)(end)
     q.task(name="deaf", raw=True)(blocking if "async" in sys.argv else deaf)
+    if when := os.environ.get("WRAPPER_EVERY"):
+        q.every(when, tz="UTC", name="end")(q.task(name="periodic")(lambda: None))
     stop_ms = int(os.environ.get("STOP_MS", 10))
     serve(stop_timeout=None if stop_ms < 0 else stop_ms / 1000, **{runner: 16})
 

@@ -325,6 +325,19 @@ START_TEST(all_workers_reach_the_same_outcomes_from_the_same_facts)
 }
 END_TEST
 
+static const char *const declaring_kinds[] = { "c", "go", "python-threads" };
+
+START_TEST(a_worker_with_old_code_does_not_keep_its_schedule)
+{
+	char command[256];
+
+	(void)snprintf(command, sizeof command, "python3 -B \"$DTSS_SOURCE\"/tests/system/app/declared.py %s",
+		       declaring_kinds[_i]);
+	if (strcmp(declaring_kinds[_i], "go") != 0 || begin(1))
+		outside_ok(command, "");
+}
+END_TEST
+
 static const char *const silences[] = { "results_survive_a_cut", "results_survive_a_pause_of_the_scheduler",
 					"the_scheduler_stops_first", "the_workers_stop_first" };
 
@@ -374,6 +387,8 @@ Suite *suite_story_wrappers(void)
 	tcase_add_loop_test(t, cpp_scenarios_have_their_results, 0, sizeof cpp_checks / sizeof cpp_checks[0]);
 	tcase_add_loop_test(t, all_workers_reach_the_same_outcomes_from_the_same_facts, 0,
 			    sizeof worker_kinds / sizeof worker_kinds[0]);
+	tcase_add_loop_test(t, a_worker_with_old_code_does_not_keep_its_schedule, 0,
+			    sizeof declaring_kinds / sizeof declaring_kinds[0]);
 	tcase_add_loop_test(t, workers_lose_no_time_through_a_silence, 0, sizeof silences / sizeof silences[0]);
 	tcase_add_loop_test(t, workers_stop_in_time_during_an_outage, 0, sizeof outages / sizeof outages[0]);
 	tcase_add_test(t, the_command_line_takes_the_same_address);

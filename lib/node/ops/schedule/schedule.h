@@ -61,7 +61,6 @@ struct node_schedule {
 	int64_t due_ns;               /* by the wall clock */
 	int64_t waits_since_ns;       /* since when its next time has waited for a worker's report; 0: it does not */
 	int is_ending;                /* 1: its timetable is being replaced, so no time can wait any longer */
-	uint32_t previous_sum;        /* the checksum of the definition before this one; it is not stored */
 	int is_unlogged;              /* 1: dtss_node_skipping() has yet to report it */
 	int is_overdue_unlogged;      /* the same, after it has become overdue */
 	uint32_t overdue_waits;       /* the searches for overdue schedules in which it has waited for a report */

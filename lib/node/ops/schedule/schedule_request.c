@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdio.h>
 #include <string.h>
-#include "base/hash.h"
 #include "core/driver.h"
 #include "node/ops/flow/after_run.h"
 #include "node/ops/ops.h"
@@ -214,27 +213,10 @@ static int schedule_refuse_caps(struct dtss_node *n, struct node_request *r, con
 	return 0;
 }
 
-/*
- * A program that defines its schedules whenever it starts restores an old definition if it runs old code. Returns 1 if it has
- * answered the request instead of warning.
- */
-static int schedule_warn_reverted(struct dtss_node *n, struct node_request *r, struct node_schedule *made,
-				  const struct node_schedule *old)
+/* Returns 1 if a linked program may store this definition whenever it starts. */
+static int schedule_may_be_declared(const struct node_request *r, uint32_t what, const struct dtss_schedule *def)
 {
-	const uint32_t sum = hash_crc32c(0, made->plan.bytes, made->plan.len);
-	const uint32_t old_sum = hash_crc32c(0, old->plan.bytes, old->plan.len);
-	const struct dtss_task_spec *task = made->plan.def.task;
-	char message[DTSS_WARNING_LEN_MAX + 1];
-
-	made->previous_sum = sum == old_sum ? old->previous_sum : old_sum;
-	if (sum != old->previous_sum || r->sender.guest == NULL || r->workflow != NULL || task->argc > 0 ||
-	    task->image != NULL || made->plan.def.dynamic)
-		return 0;
-	(void)snprintf(message, sizeof message,
-		       "this program reverts schedule %.200s to its previous definition; if it runs old code, "
-		       "upgrade and restart it",
-		       made->plan.def.name);
-	return node_warn(n, r, task, 0, DTSS_WARNING_SCHEDULE_REVERTED, message);
+	return r->sender.guest != NULL && what == DTSS_SCHEDULE_PUT && r->workflow == NULL && !def->dynamic;
 }
 
 /* In a workflow, these fields rely on the records of its runs. Returns 1 if it has refused the request. */
@@ -324,7 +306,7 @@ static void schedule_put(struct dtss_node *n, struct dtss_time now, struct node_
 			schedule_preview(n, now, r, made);
 			return;
 		}
-		if ((old != NULL && schedule_warn_reverted(n, r, made, old)) || after_run_warn_zones(n, now, r, made)) {
+		if (after_run_warn_zones(n, now, r, made)) {
 			schedule_free(n, made);
 			return;
 		}
@@ -336,6 +318,8 @@ static void schedule_put(struct dtss_node *n, struct dtss_time now, struct node_
 			schedule_free(n, made);
 		else if (r->workflow != NULL && (rc = workflow_describe(n, now, made, r->workflow)) != 0)
 			n->torn = 1; /* The definition must not be stored without its parameters. */
+		if (rc == 0 && schedule_may_be_declared(r, what, &def))
+			n->server->declared(r->sender.guest, now, &made->plan);
 	}
 	(void)schedule_find(n, def.name, &at);
 	if (rc != 0)
