@@ -99,3 +99,24 @@ def parts_of(annotation: Any) -> List[Tuple[Any, Tuple[Any, ...]]]:
                 inner += fields_of(kind, arguments).values()
         parts += [part for part in map(split, inner) if part not in parts and len(parts) < PARTS_MAX]
     return parts
+
+
+def is_exact(annotation: Any) -> bool:
+    """Whether the annotation leaves no type open, as Any, a bare dict and a NamedTuple without annotations do."""
+    for kind, arguments in parts_of(annotation):
+        is_container = kind in LISTS or kind in SETS or kind in DICTS or kind is tuple
+        has_bare_fields = hasattr(kind, "_fields") and not getattr(kind, "__annotations__", None)
+        if kind is Any or (is_container and not arguments) or has_bare_fields or extra_of(kind) == "allow":
+            return False
+    return True
+
+
+def extra_of(kind: Any) -> str:
+    """Return the `extra` that a model, dataclass or TypedDict sets explicitly, in Pydantic's way, or else ""."""
+    if not is_model(kind):
+        config = getattr(kind, "__pydantic_config__", None)
+    elif hasattr(kind, "model_config"):
+        config = kind.model_config
+    else:
+        config = {"extra": getattr(kind.Config, "extra", "")} if kind.Config.__name__ != "BaseConfig" else {}
+    return (config.get("extra") or "") if isinstance(config, dict) else ""

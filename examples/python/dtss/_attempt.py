@@ -13,14 +13,13 @@ import time
 from contextlib import asynccontextmanager, contextmanager, suppress
 from datetime import datetime
 from types import CoroutineType
-from typing import TYPE_CHECKING, Any, AsyncIterator, Callable, Dict, Iterator, Optional, Protocol, Set, Tuple, Type
+from typing import TYPE_CHECKING, Any, AsyncIterator, Callable, Dict, Iterator, Optional, Protocol, Set, Tuple
 
 from . import _declared as c
-from . import _findings, _inputs, _loop, _options, _schedule, _task_limits
+from . import _inputs, _loop, _options, _schedule, _task_limits
 from ._control import Fatal, Retry, Snooze
 from ._errors import message_of, trace_of
 from ._exceptions import Error, Outage, Refused, Stopped, StopReason, Unstorable, outages
-from ._findings import Action, Finding, Findings, Policy
 from ._history import attempts_of
 from ._interrupt import deadline, holding
 from ._library import cut
@@ -30,7 +29,7 @@ from ._native import Hub
 from ._records import DECLINED, SUCCEEDED, Outcome, Work
 from ._safe_points import interruptible
 from ._spec import (CHANGED_HEADER, CONVERTED_HEADER, DEFAULTS_HEADER, EXPIRES_HEADER, NIL_HEADER, ORDER_HEADER,
-                    PER_CALL_HEADER, SQL_HEADER, UNSET_HEADER)
+                    PER_CALL_HEADER, SQL_HEADER, UNSET_HEADER, ZONES_HEADER)
 from ._warnings import codes_in
 
 if TYPE_CHECKING:
@@ -41,6 +40,7 @@ RESUME_S = 0.02  # how often a job whose wait is over asks for a slot
 CHAIN_MAX = 20  # exceptions that are searched for the cause of a failure
 # A shell adds 128 to the signal that killed its command.
 SHUTDOWN_CODES = [code for number in (signal.SIGTERM, signal.SIGHUP, signal.SIGINT) for code in (-number, 128 + number)]
+ENCODING_HEADERS = CONVERTED_HEADER, UNSET_HEADER, NIL_HEADER, ORDER_HEADER, ZONES_HEADER, CHANGED_HEADER
 
 log = logging.getLogger("dtss")
 running: Set[Attempt] = set()  # all attempts of this process, or of the process that it was forked from
@@ -162,10 +162,6 @@ def failure_level(host: Host, work: Work) -> int:
 class _Declined(Exception):
     """The job needs another version of the code, which can read its arguments and steps."""
 
-    def __init__(self, problem: object, advice: str = "") -> None:
-        super().__init__(problem)
-        self.advice = advice  # for the worker's log
-
 
 class Attempt:
     """
@@ -180,8 +176,7 @@ class Attempt:
         self.job, self.number, self.fence = work.task, work.attempt, work.fence
         self.owner, self.queue = work.owner or None, work.queue
         self.headers: Dict[str, str] = dict(work.headers)
-        self._encoding = {name: self.headers.pop(name)
-                          for name in (CONVERTED_HEADER, UNSET_HEADER, NIL_HEADER, ORDER_HEADER, CHANGED_HEADER)
+        self._encoding = {name: self.headers.pop(name) for name in ENCODING_HEADERS
                           if name in self.headers} if self.headers else {}
         self.headers.pop(DEFAULTS_HEADER, "")
         self.headers.pop(PER_CALL_HEADER, "")
@@ -193,7 +188,7 @@ class Attempt:
         self._thread, self._was_async = threading.get_ident(), False
         self._steps: Optional[Steps] = None
         self._warnings: Set[str] = set()
-        self._stored_warnings: Dict[str, Finding] = {}  # the first one of each code
+        self._stored_warnings: Dict[str, str] = {}  # the first detail of each code
         self._only_declined: Optional[bool] = None  # whether all earlier attempts were declined, once that is known
         self._link: Optional[Hub] = None  # the connection with the attempt's token
         self._linking, self._ended = threading.Lock(), False
@@ -243,35 +238,14 @@ class Attempt:
         `code` is "ignored_field" or "value_changed". `detail` names the field, and is cut off after 80 bytes. A strict
         job fails once its function has returned, unless it allows the code.
         """
-        if code not in (_findings.UNKNOWN_FIELD, _findings.VALUE_CHANGED):
+        if code not in ("ignored_field", "value_changed"):
             raise ValueError(f"warn({code!r}): expected 'ignored_field' or 'value_changed'")
-        warning = Finding(code, _options.text("detail", detail), "")
+        detail = _options.text("detail", detail)
         if code not in codes_in(self._work.allow):
-            self._stored_warnings.setdefault(code, warning)
+            self._stored_warnings.setdefault(code, detail)
 
     def _must_stop(self) -> bool:
         return self._host.must_stop(self._work)
-
-    def _policy(self) -> Policy:
-        return Policy(self._work.is_strict, codes_in(self._work.allow), self._work.has_alternative)
-
-    def _settle(self, found: Findings, failure: Type[Error]) -> None:
-        """Decline the job, raise `failure`, or store the warnings with which it runs."""
-        decided = _findings.decide_all(found, self._policy()) if found else []
-        for action, finding in decided:
-            if action is Action.DECLINE:
-                raise _Declined(finding.problem, _findings.HOW_TO_RUN_AT_ONCE)
-            if action is Action.FAIL:
-                raise failure(finding.problem)
-        for action, finding in decided:
-            if action is Action.WARN:
-                self._stored_warnings.setdefault(finding.code, finding)
-
-    def _settle_read(self, found: Findings) -> None:
-        """Like _settle(), for a result that the function has asked for. It is too late to pass the job on."""
-        if problem := _findings.refusal(found, self._policy()):
-            raise Error(problem)
-        self._settle([finding._replace(is_enforced=False) for finding in found], Error)
 
     def _is_first_run(self) -> bool:
         """Whether no earlier attempt has run. If the number does not tell, the first call costs a request."""
@@ -315,7 +289,7 @@ class Attempt:
             self._exit_if_forked(None)
             if self._steps and self._steps.refusal:
                 raise self._steps.refusal
-            return self._with_warnings(SUCCEEDED if value is None else Outcome(result=self._pack(value)))
+            return self._with_warnings(SUCCEEDED if value is None else Outcome(result=task.shape.pack_result(value)))
         except BaseException as error:
             self._exit_if_forked(error)
             if self._steps and self._steps.refusal and isinstance(error, Exception):
@@ -337,37 +311,24 @@ class Attempt:
             status = 1
         os._exit(status or 0)
 
-    def _pack(self, value: Any) -> bytes:
-        found: Findings = []
-        result = self._task.shape.pack_result(value, found, self._work.is_strict)
-        if found:
-            self._settle(found, Unstorable)
-        return result
-
     def _with_warnings(self, outcome: Outcome) -> Outcome:
         """A changed value may also explain a failure. After a snooze or an outage, the next attempt finds it again."""
         if not self._stored_warnings:
             return outcome
         if outcome.cause != c.DTSS_CAUSE_EXIT or outcome.outage or outcome.control == c.DTSS_CONTROL_SNOOZE:
             return outcome
-        stored = list(self._stored_warnings.values())
-        lines = "".join(f"warning: {each.problem}\n" for each in stored if each.problem)
-        warnings = tuple((each.code, each.subject) for each in stored)
-        return outcome._replace(warnings=warnings, trace=lines + outcome.trace)
+        return outcome._replace(warnings=tuple(self._stored_warnings.items()))
 
     def _call(self, drive: Callable[[Any], Any]) -> Any:
         """Call the task's function inside the middleware. If it is async, return drive(coroutine)."""
         task, work = self._task, self._work
         if self._expires and datetime.fromisoformat(self._expires).timestamp() <= time.time() and self._is_first_run():
             raise Fatal(f"the job expired at {self._expires}, before it started")
-        if self._encoding or work.tags or task.shape.typed:
-            found: Findings = []
+        if self._encoding or work.tags or task.shape.typed or task.shape.with_typed_dicts:
             try:
-                args, kwargs = _inputs.unpack(task, work, self._encoding, found)
+                args, kwargs = _inputs.unpack(task, work, self._encoding)
             except UnknownField as error:
                 raise _Declined(error) from None
-            if found:
-                self._settle(found, Error)
         else:
             args, kwargs = task.shape.unpack(work.payload, work.tag)
         self._has_arguments = True
@@ -390,8 +351,7 @@ class Attempt:
             return Outcome(cause=c.DTSS_CAUSE_CANCEL, trace=trace_of(error))
         if isinstance(error, _Declined) and self._task.queue.path is not None:  # In memory there is no other code.
             self._task.shape.log_once("", "declined", f"job {self.job} waits for a worker with other code: {error} "
-                                                      "(logged once for each task; dtss why explains the other jobs)"
-                                                      + error.advice)
+                                                      "(logged once for each task; dtss why explains the other jobs)")
             return DECLINED._replace(detail=str(error))
         if isinstance(error, Outage) or (isinstance(error, Refused) and error._is_outage()
                                          and not self._uses_other_store):

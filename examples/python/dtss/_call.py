@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: MIT
 """What a call is outside of Python: the name of its function, the names of its arguments, and their values as JSON."""
-import dataclasses
 import functools
 import hashlib
 import inspect
@@ -8,26 +7,24 @@ import json
 import logging
 import os
 import sys
-import warnings
 from contextlib import suppress
 from typing import Any, Callable, Dict, Iterable, List, Optional, Set, Tuple
 
-from . import _convert, _json, _loss, _numbers, _order, _packed
-from ._annotations import annotation_of, is_model, parts_of, signature_of
+from . import _convert, _equality, _json, _loss, _numbers, _order, _packed, _zones
+from ._annotations import annotation_of, is_exact, is_model, parts_of, signature_of
 from ._convert import Origin, Returned
 from ._declared import DTSS_RESULT_LEN_MAX, DTSS_SPEC_SMALL_MAX, DTSS_TAG_LEN_MAX
 from ._escape import escaped
 from ._exceptions import Error, Unstorable
-from ._findings import UNKNOWN_FIELD, VALUE_CHANGED, Finding, Findings
 from ._models import UnknownField
 from ._packed import Form, form_of
 from ._records import tag_prefix
-from ._warnings import caller
 
 _encode = json.JSONEncoder(allow_nan=False, separators=(",", ":")).encode
 _decoder = json.JSONDecoder()
 INJECTED = ("if a decorator supplies an argument, make it the last parameter, give it a default such as session=None, "
             "and let the decorator pass it by keyword")
+HOW_TO_IGNORE = 'to ignore unknown fields, set extra="ignore" on the type (see "Deploying new code" in dtss_python(7))'
 STARS: Dict[Any, str] = {inspect.Parameter.VAR_POSITIONAL: "*", inspect.Parameter.VAR_KEYWORD: "**"}
 
 
@@ -65,7 +62,7 @@ def _decode(text: str) -> Any:
     return value if end == len(text) else _decoder.decode(text)
 
 
-def _is_exact(value: Any) -> bool:
+def _is_simple(value: Any) -> bool:
     """Whether JSON is known to restore the value, without a trial."""
     return value.isascii() if type(value) is str else type(value) is int and value.bit_length() < 64
 
@@ -130,20 +127,12 @@ def is_json(value: Any) -> bool:
 
 def unchecked(result: bytes) -> Returned:
     """Prepare a result for another annotation than the one that its worker has checked."""
-    return Returned(_packed.loads(result), Origin.RESULT if form_of(result) is Form.PLAIN else Origin.CONVERTED)
+    origin = {Form.PLAIN: Origin.RESULT, Form.CONVERTED: Origin.CONVERTED, Form.INEXACT: Origin.INEXACT}
+    return Returned(_packed.loads(result), origin[form_of(result)], is_whole=True)
 
 
 def _describe(name: str) -> str:
     return "the result" if name == "return" else f"argument {name}"
-
-
-def code_of(error: Exception) -> str:
-    """Return the code of the finding for an error that decoding has tolerated."""
-    return UNKNOWN_FIELD if isinstance(error, UnknownField) else VALUE_CHANGED
-
-
-def _has_attributes(kind: Any) -> bool:
-    return dataclasses.is_dataclass(kind) or is_model(kind)
 
 
 def from_json(text: Optional[bytes]) -> Any:
@@ -158,8 +147,8 @@ class Shape:
         def resize(path, width, sharp=True)   usually gets   resize(path,width) and resize(path,width,sharp)
     """
 
-    def __init__(self, name: str, function: Callable[..., Any], result_subject: str = "result") -> None:
-        self.name, self._function, self.result_subject = name, function, result_subject
+    def __init__(self, name: str, function: Callable[..., Any]) -> None:
+        self.name, self._function = name, function
         self._annotations: Dict[str, Any] = {}
         self._kinds_by_name: Dict[str, List[Any]] = {}
         self._warned: Set[Tuple[str, str]] = set()
@@ -215,6 +204,24 @@ class Shape:
         except Exception:  # The annotation may use names that only a type checker imports.
             return [(None, ())]
 
+    def is_usable(self, name: str) -> bool:
+        """Whether decoding can apply the annotation. A protocol, or a name for type checkers alone, says nothing."""
+        return self.names_a_class(name) or all(map(_convert.is_supported, self._kinds(name)))
+
+    def says_nothing(self, name: str) -> bool:
+        """Whether the parameter is missing, has no annotation, or accepts any type."""
+        return name not in self.names or self._kinds(name) == [Any] or not self.is_annotated(name)
+
+    def class_of(self, name: str) -> Optional[type]:
+        """Return the outermost class of an annotation if it is a concrete one that decoding supports."""
+        kind = self._kinds(name)[0]
+        is_concrete = kind in (str, int, float, list, dict) or _convert.is_class(kind)
+        return kind if is_concrete else None
+
+    def has_tuples(self, name: str) -> bool:
+        """Whether the annotation has a tuple or a NamedTuple in it."""
+        return any(isinstance(kind, type) and issubclass(kind, tuple) for kind, _ in self.typed.get(name, ()))
+
     def _kinds(self, name: str) -> List[Any]:
         if name not in self._kinds_by_name:
             self._kinds_by_name[name] = [kind for kind, _ in self._parts(name)]
@@ -233,6 +240,11 @@ class Shape:
         every = {name: self._parts(name) for name in (*self.names, "return")}
         return {name: parts for name, parts in every.items() if not all(_convert.is_json_type(*part) for part in parts)}
 
+    @functools.cached_property
+    def with_typed_dicts(self) -> List[str]:
+        """The parameters whose annotation has a TypedDict, which knows its fields even if it needs no conversion."""
+        return [name for name in self.names if any(hasattr(kind, "__total__") for kind in self._kinds(name))]
+
     def _given(self, name: str) -> Any:
         return self.signature.return_annotation if name == "return" else self.signature.parameters[name].annotation
 
@@ -246,32 +258,39 @@ class Shape:
         return self._annotations[name]
 
     def pack(self, arguments: Tuple[Any, ...], named: Dict[str, Any],
-             converted: Optional[Dict[str, str]] = None, found: Optional[Findings] = None) -> Tuple[str, bytes]:
+             converted: Optional[Dict[str, str]] = None,
+             zones: Optional[Dict[str, _zones.Runs]] = None) -> Tuple[str, bytes]:
         """
         Return the tag and the payload of a call. Raise TypeError if Python would reject the call.
 
         `converted` gets "encoded" for each argument that JSON lacks, "restored" for one that equals its JSON, and ""
         for a JSON value that a worker must not convert. Without `converted`, raise Error if the call has any of these.
-        `found` gets the arguments that lose a part.
+        `zones` gets the time zones of each argument that has any.
         """
         values = self._bind(arguments, named)
         complete = not values or self.names[len(values) - 1] == next(reversed(values))
         tag = self._tags[len(values)] if complete else self._tag(values)
         if converted is None:
-            if not self.typed and all(map(_is_exact, values.values())):
+            if not self.typed and all(map(_is_simple, values.values())):
                 return tag, _compact(values, _encode(values))
             payload = to_json(values, self.name)
             if not _json.is_plain(values) or any(values.get(name) is not None for name in self.typed):
                 raise Error(f"{self.name}: the call depends on type annotations")
+            for name in self.with_typed_dicts:
+                self.check_keys(name, values.get(name))
             return tag, payload
         for name in values:
             value = values[name] = _numbers.scalars(values[name])
             try:
                 text = to_json(value, f"{self.name}: argument {name}")
             except Error as refusal:
-                values[name] = self.convert(name, value, refusal, [] if found is None else found)
-                converted[name] = "encoded" if self.is_annotated(name) else ""
+                values[name] = self.convert(name, value, refusal)
+                converted[name] = "encoded"
+                if zones is not None and (runs := _zones.runs_of(values[name])):
+                    zones[name] = runs
                 continue
+            if name in self.with_typed_dicts:
+                self.check_keys(name, value)
             if (restores := self.restores(name, value)) or (name in self.typed and text != b"null"):
                 converted[name] = "restored" if restores else ""
         return tag, _compact(values, _encode(values)) + _packed.suffix_for(values)
@@ -281,18 +300,18 @@ class Shape:
         if _json.is_plain(value):
             return False
         with suppress(Exception):
-            copy = self.decode(name, _convert.encode(value), [])
-            if not _json.is_plain(copy) and copy == value:
-                self.warn(name, _convert.check(value, copy, self._kinds(name)))
-                return True
-        with suppress(ValueError):  # An object of the program may call itself equal to anything.
-            self.warn(name, _convert.check(value, _decode(_encode(value)), self._kinds(name)))
+            copy = self.decode(name, _convert.encode(value))
+            return not _json.is_plain(copy) and not _equality.change_of(value, copy)
         return False
 
-    def warn(self, name: str, change: str) -> None:
-        """Tell the caller how a value changes, if it does. Working programs pass such values, so this is no error."""
-        if change:
-            warnings.warn(f"{self.name}: {_describe(name)} {change}", RuntimeWarning, caller()[1])
+    def check_keys(self, name: str, value: Any) -> None:
+        """Raise UnknownField if an argument that needs no conversion has a key that its TypedDict lacks."""
+        try:
+            _convert.decode(value, self._annotation(name))
+        except UnknownField as error:
+            raise UnknownField(f"{self.name}: argument {name}: {error}; {HOW_TO_IGNORE}") from None
+        except Exception:  # A JSON value arrives as it is, even if it has another type.
+            return
 
     def log_once(self, name: str, topic: str, text: str) -> None:
         """Log the first warning of each topic about a parameter or, for "return", the result."""
@@ -300,95 +319,85 @@ class Shape:
             self._warned.add((name, topic))
             logging.getLogger("dtss").warning("dtss: %s", escaped(text))
 
-    def finding(self, name: str, problem: str, code: str = VALUE_CHANGED, field: str = "") -> Finding:
-        """Return a finding about a parameter or, for "return", the result."""
-        subject = self.result_subject if name == "return" else name
-        return Finding(code, f"{subject}.{field}" if field else subject, problem)
-
-    def convert(self, name: str, value: Any, refusal: Error, found: Findings) -> Any:
+    def convert(self, name: str, value: Any, refusal: Error) -> Any:
         """Return the JSON form of an argument or of a step's result, or raise the refusal with the reason."""
         data = None
         try:
             _encode(data := _convert.encode(value))
-            change = _convert.check(value, copy := _convert.restore(data, self._annotation(name)), self._kinds(name))
-            self.warn(name, change)
+            annotation = self._annotation(name)
+            _equality.check(value, _convert.decode(_zones.attached(data), annotation), is_exact(annotation))
         except Exception as error:
-            annotation, problem = self._given(name), str(error)
-            if data is not None:
-                problem = ("the parameter has no type annotation" if annotation is self.signature.empty else
-                           f"it does not match the annotation {inspect.formatannotation(annotation)}: {error}")
+            given, problem = self._given(name), str(error)
+            if data is not None and given is self.signature.empty:
+                problem = "the parameter has no type annotation; annotate it, or pass a JSON value"
+            elif data is not None:
+                problem = (f"it does not match the annotation {inspect.formatannotation(given)}: {error}; "
+                           "annotate the exact type, or convert the value")
             raise type(refusal)(f"{refusal}; it cannot be converted: {problem}") from None
-        if change:
-            try:
-                _loss.check_argument(value, copy, self._kinds(name))
-            except Exception as error:
-                found.append(self.finding(name, f"{refusal}; it cannot be converted: {error}"))
         return data
 
-    def decode(self, name: str, data: Any, found: Findings, is_stored: bool = False) -> Any:
-        """
-        Convert an argument or, for "return", a result back, and add any change to `found`.
-
-        `is_stored`: the data may be older than the code, so a field beside all known ones may be a removed one.
-        """
-        mismatch, reading = f"{self.name}: {_describe(name)} does not match its type annotation", _convert.Reading()
+    def decode(self, name: str, data: Any) -> Any:
+        """Convert an argument or, for "return", a result back. Raise Error if it does not match the annotation."""
         try:
-            value = _convert.restore(data, self._annotation(name), reading)
+            return _convert.decode(data, self._annotation(name))
         except Exception as error:
-            raise (type(error) if isinstance(error, UnknownField) else Error)(f"{mismatch}: {error}") from None
-        if skipped := reading.skipped:
-            self.log_once(name, "skipped", f"{self.name}: {_describe(name)}: {skipped}; the field is skipped")
-        if skipped and reading.field:
-            finding = self.finding(name, f"{mismatch}: {skipped}", code_of(skipped), reading.field)
-            was_removed = is_stored and not self._mismatch(name, Returned(data, Origin.CONVERTED))
-            found.append(finding._replace(is_enforced=not was_removed))
-        if reading.doubt:
-            found.append(self.finding(name, f"{mismatch}: {reading.doubt}"))
-        return value
+            raise self._mismatch(name, error) from None
 
-    def _mismatch(self, name: str, data: Any) -> Optional[Exception]:
+    def untyped(self, name: str, data: Any) -> Any:
+        """Like decode(), but without an annotation."""
         try:
-            _convert.decode(data, self._annotation(name))
-        except Exception as error:
-            return error
-        return None
-
-    def is_wider(self, data: Any) -> bool:
-        """Whether a result has fields that a model in the return annotation skips, as a subclass has."""
-        return self.names_a_class("return", is_model) and isinstance(self._mismatch("return", _convert.untyped(data)),
-                                                                     UnknownField)
-
-    def adopt(self, name: str, data: Any, found: Findings) -> Any:
-        """Like decode(), for JSON of another program. If it does not match, warn and return it unconverted."""
-        try:
-            return self.decode(name, data, found)
-        except Error as error:
-            if isinstance(error, UnknownField) and name != "return" and self.names_a_class(name, _has_attributes):
-                raise  # A worker with newer code may have the field.
-            self.log_once(name, "mismatch", f"{error}; it is passed as plain JSON")
-            if self.names_a_class(name, _convert.needs_conversion):
-                found.append(self.finding(name, str(error), code_of(error)))
             return _convert.untyped(data)
+        except ValueError as error:
+            raise self._mismatch(name, error) from None
+
+    def _mismatch(self, name: str, error: Exception) -> Error:
+        subject = f"{self.name}: {_describe(name)}"
+        if isinstance(error, UnknownField):
+            return UnknownField(f"{subject} does not match its type annotation: {error}; {HOW_TO_IGNORE}")
+        if isinstance(error, _convert.TypesMissing):
+            fix = "annotate the return type, or use result_as()" if name == "return" else "annotate the parameter"
+            return Error(f"{subject} cannot be restored: {error}; {fix}")
+        return Error(f"{subject} does not match its type annotation: {error}")
+
+    def is_wider(self, result: bytes) -> bool:
+        """Whether a result has fields that a model in the return annotation lacks, as a subclass has."""
+        try:
+            self.decode("return", from_json(result))
+        except Error as error:
+            return isinstance(error, UnknownField) and self.names_a_class("return", is_model)
+        return False
+
+    def adopt(self, name: str, data: Any) -> Any:
+        """Like decode(), for data that no sender has checked. If the annotation converts nothing, it stays as it is."""
+        try:
+            return self.decode(name, data)
+        except Error:
+            if name in self.typed and self.is_usable(name):
+                raise
+            return self.untyped(name, data)
 
     def stamps(self, name: str) -> Dict[int, str]:
         return _order.stamps_of(kind for kind, _ in self.typed.get(name, ()))
 
-    def check_order(self, name: str, text: bytes, found: Findings) -> None:
-        """Add a finding if a stored result has a NamedTuple whose fields are in another order in this annotation."""
+    def check_order(self, name: str, text: bytes) -> None:
+        """Raise UnknownField if a stored result has a NamedTuple whose fields are others in this annotation."""
         if (written := _packed.stamps_in(text)) and (problem := _order.problem(self.stamps(name), written)):
-            found.append(self.finding(name, f"{self.name}: {_describe(name)}: {problem}", UNKNOWN_FIELD))
+            raise UnknownField(f"{self.name}: {_describe(name)}: {problem}")
 
-    def unpack_result(self, result: bytes, remote: bool, found: Findings) -> Any:
-        if remote and "return" not in self.typed and self.may_spell_floats("return", result):
-            return self.adopt("return", unchecked(result), found)
-        if remote and "return" not in self.typed:  # The declaration asks for JSON.
-            return from_json(result)
-        if (form := form_of(result)) is Form.PLAIN:
-            return self.adopt("return", unchecked(result), found) if remote else from_json(result)
-        self.check_order("return", result, found)
-        if form is Form.INEXACT:
-            return self.decode("return", Returned(_packed.loads(result), Origin.INEXACT), found)
-        return self.decode("return", _packed.loads(result), found, is_stored=True)
+    def restore(self, text: bytes) -> Any:
+        """Return the result or the step's value that the return annotation has converted to this text."""
+        self.check_order("return", text)
+        return self.decode("return", _packed.loads(text))
+
+    def unpack_result(self, result: bytes, remote: bool) -> Any:
+        """Restore a result by the return annotation, or raise Error. The result must not be a lost one."""
+        form, has_types = form_of(result), "return" in self.typed or self.may_spell_floats("return", result)
+        if form is Form.PLAIN:
+            return self.adopt("return", unchecked(result)) if remote and has_types else from_json(result)
+        if form is Form.CONVERTED and (has_types or not remote):
+            return self.restore(result)
+        self.check_order("return", result)
+        return self.decode("return", unchecked(result))
 
     def canonical(self, payload: bytes) -> bytes:
         """Return a form of the payload that depends neither on the order of keys nor on explicit defaults."""
@@ -421,14 +430,17 @@ class Shape:
         values = _decode(payload.decode())
         for name in list(values) if b'NaN"' in payload or b'Infinity"' in payload else ():
             if name in self.names and name not in self.typed and self.may_spell_floats(name, payload):
-                values[name] = self.adopt(name, values[name], [])
+                values[name] = self.adopt(name, values[name])
         return self.call_of(values, tag)
 
     def _warn_of_mismatch(self, name: str, values: Dict[str, Any], tag: str) -> None:
         """Report an argument that a deploy may have retyped or renamed. Working programs pass such arguments."""
         if self.is_annotated(name) and name not in self.typed and _json.is_plain(values[name]) \
                 and '"$job"' not in json.dumps(values[name]):
-            self.adopt(name, values[name], [])
+            try:
+                self.decode(name, values[name])
+            except Error as error:
+                self.log_once(name, "mismatch", f"{error}; it is passed as plain JSON")
         elif name not in self.names and "**" in self._stars.values() and not self._stars_of(name, list(values), tag):
             for missing in (each for each in self.names if each not in values and not self._stars[each]):
                 self.log_once(name, "unknown", f"{self.name}: a job has the unknown argument {name} and lacks "
@@ -474,8 +486,8 @@ class Shape:
             return f"{self._tags[-1]} does not accept the call: {error}"
         return None
 
-    def pack_result(self, value: Any, found: Findings, with_stamps: bool) -> bytes:
-        """Return the bytes to store, and add a loss to `found`. Raise Unstorable if the value has no JSON form."""
+    def pack_result(self, value: Any) -> bytes:
+        """Return the bytes to store. Raise Unstorable if the value is too large, or shows that work is left undone."""
         what, raw = f"the result of {self.name}", isinstance(self, RawShape)
         value = _numbers.scalars(value)
         try:
@@ -486,42 +498,28 @@ class Shape:
             if raw or is_json(value):
                 raise
         try:
-            data = _convert.encode(value)
+            data = _zones.attached(_convert.encode(value))
             text = _encode(data).encode()
-            form = self._form(value, _packed.loads(text + _packed.suffix_for(data)), found)
-            mark = _packed.suffix_for(data, form, self.stamps("return") if with_stamps else ())
+            parsed = _packed.loads(text + _packed.suffix_for(data))
         except Exception as error:
-            raise Unstorable(f"{what} is not a JSON value and cannot be converted: {error}") from None
+            problem = f"{what} is not a JSON value and cannot be converted: {error}"
+            if _loss.has_undone_work(value):
+                raise Unstorable(problem) from None
+            return _packed.lost_result(problem, DTSS_RESULT_LEN_MAX)
+        try:
+            form = _loss.form_for(value, parsed, self._return_annotation())
+        except Exception as error:
+            return _packed.lost_result(f"{what} cannot be restored: {error}\n{text.decode()}", DTSS_RESULT_LEN_MAX)
+        stamps = {**self.stamps("return"), **_order.stamps_of(set(map(type, _equality.parts_in(value))))}
+        mark = b"" if form is Form.PLAIN else _packed.suffix_for(data, form, sorted(stamps))
         text = _packed.mark_text(to_result(from_json(text), what, DTSS_RESULT_LEN_MAX - len(mark)), value, data)
         return to_result(text + mark, what, DTSS_RESULT_LEN_MAX, raw=True)
 
-    def _form(self, value: Any, data: Any, found: Findings) -> Form:
-        """The function has done its work, so a result that changes is stored, unless the caller rejects `found`."""
+    def _return_annotation(self) -> Any:
         try:
-            copy = _convert.restore(data, self._annotation("return"))
-            change = _convert.check(value, copy, self._kinds("return"), is_result=True)
-        except Exception as error:
-            self.log_once("return", "inexact", f"the result of {self.name} is stored as plain JSON, and the function "
-                                               f"has no return annotation that restores it: {error}")
-            self._check_result(value, data, found)
-            return Form.INEXACT
-        if change:
-            self.log_once("return", "change", f"the result of {self.name} {change}")
-            self._check_result(value, data, found)
-        return Form.INEXACT if change and _json.is_plain(copy) else Form.CONVERTED  # A reader can type plain JSON.
-
-    def _check_result(self, value: Any, data: Any, found: Findings) -> None:
-        annotation = Any
-        with suppress(Exception):  # Reading reports an annotation that cannot be evaluated.
-            annotation = self._annotation("return")
-        try:
-            _loss.check_result(value, data, annotation)
-        except Exception as error:
-            found.append(self.finding("return", f"the result of {self.name} is not a JSON value and cannot be "
-                                                f"converted: {error}"))
-        if self.is_wider(data):  # The stored JSON has all fields, so only a reader that skips them can fail.
-            problem = f"the result of {self.name} has fields that its return annotation lacks"
-            found.append(self.finding("return", problem)._replace(is_enforced=False))
+            return self._annotation("return")
+        except Exception:  # Reading reports an annotation that cannot be evaluated.
+            return Any
 
 
 class RawShape(Shape):
@@ -539,7 +537,8 @@ class RawShape(Shape):
         return payload
 
     def pack(self, arguments: Tuple[Any, ...], named: Dict[str, Any],
-             converted: Optional[Dict[str, str]] = None, found: Optional[Findings] = None) -> Tuple[str, bytes]:
+             converted: Optional[Dict[str, str]] = None,
+             zones: Optional[Dict[str, _zones.Runs]] = None) -> Tuple[str, bytes]:
         payload = next(iter(self._bind(arguments, named).values()), self.parameters[0].default)
         return "", _raw(payload, f"the payload of {self.name}")
 

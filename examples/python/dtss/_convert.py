@@ -9,19 +9,19 @@ import base64
 import dataclasses
 import json
 import re
-from contextlib import suppress
+from collections import abc
 from datetime import date, datetime, time, timedelta
-from decimal import Decimal
+from decimal import Decimal, InvalidOperation
 from enum import Enum, Flag
 from pathlib import PurePath
-from typing import Any, Callable, Dict, Iterator, List, Literal, NamedTuple, Optional, Tuple, Type, TypeVar
+from typing import Any, Callable, Dict, List, Literal, NamedTuple, Optional, Tuple, Type, TypeVar
 from uuid import UUID
 
-from . import _foreign, _models, _numbers
-from ._annotations import DICTS, LISTS, SETS, UNIONS, fields_of, is_model, split
+from . import _equality, _foreign, _models, _numbers, _zones
+from ._annotations import DICTS, LISTS, SETS, UNIONS, extra_of, fields_of, is_exact, is_model, split
 from ._exceptions import Error
-from ._json import Number, Reference, Unset
-from ._models import Opaque, UnknownField
+from ._json import Number, Reference, Unset, is_plain
+from ._models import TOLERANT, UnknownField
 
 T = TypeVar("T")
 SCALARS: Dict[Any, Tuple[type, ...]] = {str: (str,), int: (int, bool), float: (float, int), bool: (bool,),
@@ -30,10 +30,17 @@ MICROSECOND = timedelta(microseconds=1)
 AMBIGUOUS = "several members of the union match, and no return annotation identifies the right one"
 
 
+class TypesMissing(ValueError):
+    """A converted result has reached an annotation that would leave a part of it as JSON."""
+
+    def __init__(self) -> None:
+        super().__init__("it was converted to JSON, and no annotation names all of the types that it had")
+
+
 class Origin(Enum):
     EXACT = "a value that has its original types"
     CONVERTED = "the JSON of a result whose annotation is not known"
-    INEXACT = "the JSON of a result that the class in its return annotation does not restore, such as a subclass"
+    INEXACT = "the JSON of a result that its return annotation did not restore"
     RESULT = "the JSON that another program has returned"
     ARGUMENT = "the JSON that another program has submitted"
 
@@ -44,18 +51,16 @@ class Returned:
 
     value: Any
     origin: Origin
+    is_whole: bool = False  # It is a job's result, which decode() must not turn into another value.
 
     @property
     def exact(self) -> bool:
         return self.origin is Origin.EXACT
 
-
-class Reading:
-    """What one call of restore() has tolerated."""
-
-    skipped: Optional[Exception] = None  # why the data does not match; once this is set, models skip unknown fields
-    field = ""  # the name of a field that a model has dropped
-    doubt = ""  # another reason why the value may not be the original
+    @property
+    def lacks_types(self) -> bool:
+        """Whether the value had types that only the receiving annotation can supply."""
+        return self.origin in (Origin.CONVERTED, Origin.INEXACT)
 
 
 class Codec(NamedTuple):
@@ -76,12 +81,26 @@ def _iso(data: Any, needs: str) -> str:
     return re.sub(r"\.([0-9]+)", lambda found: "." + found[1][:6].ljust(6, "0"), data.replace("Z", "+00:00"))
 
 
+def _decimal(data: Any) -> Decimal:
+    try:
+        return Decimal(str(_expect(data, str, int, float)))
+    except InvalidOperation:
+        raise ValueError(f"{data!r} is not a decimal number") from None
+
+
+def _datetime(data: Any) -> datetime:
+    if found := _zones.WITH_ZONE.fullmatch(_expect(data, str)):
+        return _zones.in_zone(_datetime(found[1]), found[2])
+    return datetime.fromisoformat(_iso(data, "T"))
+
+
+DATETIME = Codec(lambda value: _zones.marked(datetime.isoformat(value), value), _datetime)
 PATH = Codec(str, lambda data: _expect(data, str))  # The annotation chooses the class.
 _codecs: Dict[type, Codec] = {
     PurePath: PATH,
     UUID: Codec(str, lambda data: UUID(_expect(data, str))),
-    Decimal: Codec(str, lambda data: Decimal(str(_expect(data, str, int, float)))),
-    datetime: Codec(datetime.isoformat, lambda data: datetime.fromisoformat(_iso(data, "T"))),
+    Decimal: Codec(str, _decimal),
+    datetime: DATETIME,
     date: Codec(date.isoformat, lambda data: date.fromisoformat(_iso(data, "-"))),
     time: Codec(time.isoformat, lambda data: time.fromisoformat(_iso(data, ":"))),
     timedelta: Codec(lambda value: value // MICROSECOND * 1000, lambda data: _expect(data, int) // 1000 * MICROSECOND),
@@ -105,7 +124,8 @@ def register_type(kind: Type[T], encode: Callable[[T], Any], decode: Callable[[A
     _numbers.registered.add(kind)
 
 
-def _codec_of(kind: type) -> Optional[Codec]:
+def codec_of(kind: type) -> Optional[Codec]:
+    """Return the built-in or registered conversion of a class or of its nearest base."""
     return next((_codecs[base] for base in kind.__mro__ if base in _codecs), None)
 
 
@@ -118,16 +138,19 @@ def _text(data: Any) -> str:
 
 
 def encode(value: Any) -> Any:
-    """Return the value's JSON form. Tuples remain, so that decode() can reject those that have no annotation."""
+    """
+    Return the value's JSON form. Tuples remain, so that decode() can reject those that have no annotation. The zones
+    of datetimes reach decode() only through _zones.attached().
+    """
     kind = type(value := _numbers.scalar(value))
     if _numbers.is_special(value):
         return _numbers.spell(value)
-    if kind in SCALARS or kind in (Reference, Unset):
+    if kind in SCALARS or kind in (Reference, Unset, _zones.Zoned):
         return value
     if kind is Returned:
         return encode(value.value)
-    if codec := _codec_of(kind):
-        return json.loads(json.dumps(codec.encode(value)))
+    if codec := codec_of(kind):
+        return codec.encode(value) if codec is DATETIME else json.loads(json.dumps(codec.encode(value)))
     if isinstance(value, Enum):
         return encode(value.value)
     if isinstance(value, (str, int, float)):
@@ -167,47 +190,55 @@ def _dumps(data: Any) -> str:
     return json.dumps(data, default=encode)
 
 
-def restore(data: Any, annotation: Any, reading: Optional[Reading] = None) -> Any:
-    """Like decode(), but if a model lacks a field of the data, skip that field as Pydantic does."""
-    reading = reading or Reading()
-    try:
-        return decode(data, annotation, reading)
-    except Exception as error:
-        reading.skipped, reading.doubt = error, ""
-        try:
-            return decode(data, annotation, reading)
-        except Exception:
-            raise error from None
+def is_json_of(value: Any, data: Any) -> bool:
+    """Whether decoding has converted no part of the data."""
+    return is_plain(value) and bool(value == untyped(data))
 
 
-def decode(data: Any, annotation: Any, reading: Optional[Reading] = None) -> Any:
+def decode(data: Any, annotation: Any) -> Any:
     """Raise an exception if the data does not match the annotation. None matches all annotations."""
     if data is None or isinstance(data, (Reference, Error)):
         return data
     if isinstance(data, Returned) and data.value is None:
         return None
+    if isinstance(data, Returned) and data.is_whole:
+        return _decode_result(data, annotation)
     kind, arguments = split(annotation)
     if kind is Any:
         return untyped(data)
-    reading = reading or Reading()
     if kind in UNIONS:
-        return _decode_union(data, arguments, reading)
+        return _decode_union(data, arguments)
     if kind is Literal:
         return _member(data, arguments, annotation)
     if not isinstance(kind, type):
         raise ValueError(f"{annotation} is not a supported annotation")
     if kind is Decimal and type(number := getattr(data, "value", data)) is Number:
         return Decimal(number.text)
-    origin = data.origin if isinstance(data, Returned) else Origin.ARGUMENT
     if isinstance(data, Returned):
-        if data.exact and _is_record(type(data.value)) and _is_record(kind):
-            return _expect_instance(data.value, kind)
-        data = _parts(_adapted(data, annotation, kind))
+        return _decode_returned(data, annotation, kind, arguments)
+    return _decode_class(data, kind, arguments, Origin.ARGUMENT)
+
+
+def _decode_result(whole: Returned, annotation: Any) -> Any:
+    value = decode(Returned(whole.value, whole.origin), annotation)
+    if whole.exact:
+        _equality.check(whole.value, value, is_exact(annotation))
+    elif whole.origin is Origin.INEXACT and is_json_of(value, whole.value):
+        raise TypesMissing()
+    return value
+
+
+def _decode_returned(data: Returned, annotation: Any, kind: type, arguments: Tuple[Any, ...]) -> Any:
+    if data.exact and is_record(type(data.value)) and is_record(kind):
+        return _expect_instance(data.value, kind)
+    if data.exact and isinstance(data.value, (set, frozenset)) and kind in (abc.Collection, abc.Iterable):
+        return data.value
+    # The worker that stored the result has checked that each record in it is restored by its own class.
+    parts = data.value if data.lacks_types and is_record(kind) else _parts(_adapted(data, annotation, kind))
     try:
-        data = untyped(data) if type(data) in (Number, Unset) else data
-        return _decode_class(data, kind, arguments, origin, reading)
+        return _decode_class(parts, kind, arguments, data.origin)
     except UnknownField as error:  # With these two origins, the cause is not a deploy.
-        raise (ValueError(error) if origin in (Origin.EXACT, Origin.INEXACT) else error) from None
+        raise (ValueError(error) if data.origin in (Origin.EXACT, Origin.INEXACT) else error) from None
 
 
 def _expect_instance(value: Any, kind: type) -> Any:
@@ -218,50 +249,48 @@ def _expect_instance(value: Any, kind: type) -> Any:
 
 def _adapted(data: Returned, annotation: Any, kind: type) -> Returned:
     """If another program has written a record, convert its JSON to the form that Python writes."""
-    if data.origin in (Origin.ARGUMENT, Origin.RESULT) and _is_record(kind):
+    if data.origin in (Origin.ARGUMENT, Origin.RESULT) and is_record(kind):
         return Returned(_foreign.adapt(data.value, annotation, is_model(kind), kind.__name__), data.origin)
     return data
 
 
-def _decode_class(data: Any, kind: type, arguments: Tuple[Any, ...], origin: Origin, reading: Reading) -> Any:
+def _decode_class(data: Any, kind: type, arguments: Tuple[Any, ...], origin: Origin) -> Any:
+    data = untyped(data) if type(data) in (Number, Unset) else data
     if kind in SCALARS:
         return float(data) if kind is float and data in _numbers.SPECIAL else _expect(data, *SCALARS[kind] or (kind,))
-    if _codec_of(kind) is PATH:
+    if codec_of(kind) is PATH:
         return kind(PATH.decode(data))
-    if codec := _codec_of(kind):
+    if codec := codec_of(kind):
         if not isinstance(value := codec.decode(json.loads(_dumps(data))), kind):
             raise ValueError(f"{kind.__name__} needs its own dtss.register_type()")
         return value
     if issubclass(kind, Enum):
         return kind(data) if issubclass(kind, Flag) else _member(data, kind, kind)
     if is_model(kind):
-        model, dropped = _models.decode(encode(data), kind, origin is not Origin.ARGUMENT, reading.skipped is not None)
-        reading.field = reading.field or dropped
-        if dropped and origin is Origin.INEXACT:  # The result was a subclass.
-            reading.doubt = f"{kind.__name__} has no field {dropped}"
-        return model
+        return _models.decode(_zones.attached(encode(data)), kind, needs_unset=origin is Origin.INEXACT)
     if kind in LISTS or kind in SETS or (kind is tuple and (not arguments or arguments[-1] is ...)):
-        items = [decode(item, arguments[0] if arguments else Any, reading) for item in _expect(data, list, tuple)]
+        items = [decode(item, arguments[0] if arguments else Any) for item in _expect(data, list, tuple)]
         return items if kind in LISTS else SETS.get(kind, tuple)(items)
     if kind in DICTS:
         keys, values = arguments or (Any, Any)
-        return {_decode_key(key, keys): decode(item, values, reading) for key, item in _expect(data, dict).items()}
+        return {_decode_key(key, keys): decode(item, values) for key, item in _expect(data, dict).items()}
     # Python 3.8 has the arguments ((),) for Tuple[()].
-    return _decode_record(data, kind, () if arguments == ((),) else arguments, reading)
+    return _decode_record(data, kind, () if arguments == ((),) else arguments)
 
 
-def _is_record(kind: type) -> bool:
+def is_record(kind: type) -> bool:
+    """Whether this is a dataclass, a model, an enum or a NamedTuple."""
     return dataclasses.is_dataclass(kind) or is_model(kind) or issubclass(kind, Enum) or hasattr(kind, "_fields")
 
 
 def is_class(kind: Any) -> bool:
     """Whether this is a supported class that no JSON value can stand in for."""
-    return isinstance(kind, type) and bool(_is_record(kind) or _codec_of(kind))
+    return isinstance(kind, type) and bool(is_record(kind) or codec_of(kind))
 
 
 def needs_conversion(kind: Any) -> bool:
     """Like is_class(), but a string can stand in for a path."""
-    return is_class(kind) and _codec_of(kind) is not PATH
+    return is_class(kind) and codec_of(kind) is not PATH
 
 
 def is_json_type(kind: Any, arguments: Tuple[Any, ...]) -> bool:
@@ -271,23 +300,30 @@ def is_json_type(kind: Any, arguments: Tuple[Any, ...]) -> bool:
     return kind in (Any, Literal, *UNIONS, *SCALARS, *LISTS) or hasattr(kind, "__total__")
 
 
+def is_supported(kind: Any) -> bool:
+    """Whether decode() knows the outermost level of an annotation. Tuple[int, ...] and Tuple[()] have odd parts."""
+    return kind in (tuple, ..., (), *SETS, *DICTS) or is_class(kind) or is_json_type(kind, ())
+
+
 def _parts(whole: Returned) -> Any:
     """Return the outermost level of a result as JSON, so that each part is decoded by its own annotation."""
     value, origin = whole.value, whole.origin
-    if _codec_of(type(value)):
-        return encode(value)
+    if codec_of(type(value)):
+        return _zones.attached(encode(value))
     if dataclasses.is_dataclass(value):
         value = _fields(value)
     if isinstance(value, dict):
         return {Returned(key, origin): Returned(item, origin) for key, item in value.items()}
     if isinstance(value, (list, tuple, set, frozenset)):
         return [Returned(item, origin) for item in value]
-    return encode(value)
+    return _zones.attached(encode(value))
 
 
 def untyped(data: Any) -> Any:
     """Decode data that has no annotation."""
     if isinstance(data, Returned):
+        if data.lacks_types and data.value is not None and type(data.value) is not bool:
+            raise TypesMissing()
         return data.value if data.exact else untyped(data.value)
     if isinstance(data, tuple):
         raise ValueError("a tuple becomes a list")
@@ -301,36 +337,39 @@ def untyped(data: Any) -> Any:
 def _rank(member: Any) -> int:
     """Types of JSON come late, because they need no conversion. Floats and paths must not take the place of a str."""
     kind = split(member)[0]
-    return 2 if kind is float or (isinstance(kind, type) and _codec_of(kind) is PATH) else int(member in SCALARS)
+    return 2 if kind is float or (isinstance(kind, type) and codec_of(kind) is PATH) else int(member in SCALARS)
 
 
-def _decode_union(data: Any, members: Tuple[Any, ...], reading: Reading) -> Any:
+def _decode_union(data: Any, members: Tuple[Any, ...]) -> Any:
     problems = []
-    matches: List[Any] = []
+    matches = []
     for member in sorted(members, key=_rank):
         try:
-            value = decode(data, member, reading)
+            matches.append(decode(data, member))
         except Exception as error:
             problems.append(error)
-            continue
-        if not isinstance(data, Returned) or (data.origin not in (Origin.CONVERTED, Origin.INEXACT)
-                                              and _essence(value, True) == _essence(untyped(data), True)):
-            return value
-        if not (matches and member in SCALARS):
-            matches.append(value)
-        elif not data.exact and encode(value) not in map(encode, matches):  # No Decimal has the JSON form "007".
-            return value
-        elif data.origin is Origin.CONVERTED and _essence(value) not in map(_essence, matches):
-            reading.doubt = AMBIGUOUS
-    for value in matches:
-        if data.exact and _essence(value) == _essence(data.value):
-            return value
-    if len(set(map(_essence, matches))) > 1:
-        raise ValueError(AMBIGUOUS)
+        if matches and not isinstance(data, Returned):  # The sender has checked that the first match is right.
+            return matches[0]
     if matches:
-        return matches[0]
+        return _choose(data, matches)
     kind = UnknownField if any(isinstance(problem, UnknownField) for problem in problems) else ValueError
     raise kind("no member of the union matches: " + "; ".join(map(str, problems)))
+
+
+def _choose(data: Returned, matches: List[Any]) -> Any:
+    """Return the value that the data stands for, among those of a union's members. Never guess."""
+    if len(matches) == 1:
+        return matches[0]
+    if data.lacks_types:  # No Decimal has the JSON form "007".
+        text = _dumps(data)
+        matches = [value for value in matches if _dumps(_zones.attached(encode(value))) == text] or matches
+    else:
+        original = untyped(data)
+        if equal := [value for value in matches if not _equality.change_of(original, value)]:
+            return next((value for value in equal if type(value) is type(original)), equal[0])
+    if any(_equality.change_of(matches[0], value) for value in matches[1:]):
+        raise ValueError(AMBIGUOUS)
+    return matches[0]
 
 
 def _member(data: Any, members: Any, annotation: Any) -> Any:
@@ -350,144 +389,25 @@ def _decode_key(key: Any, annotation: Any) -> Any:
         return decode(json.loads(text) if isinstance(text, str) else _text(encode(key)), annotation)
 
 
-def _decode_record(data: Any, kind: Any, arguments: Tuple[Any, ...], reading: Reading) -> Any:
+def _decode_record(data: Any, kind: Any, arguments: Tuple[Any, ...]) -> Any:
     """Decode a tuple of fixed length, a NamedTuple, a TypedDict or a dataclass."""
     hints = fields_of(kind, arguments)
     if issubclass(kind, tuple):
         arguments = tuple(hints.get(name, Any) for name in getattr(kind, "_fields", ())) or arguments
         if len(_expect(data, list, tuple)) != len(arguments):
             raise ValueError(f"expected {len(arguments)} items, not {len(data)}")
-        return getattr(kind, "_make", tuple)([decode(item, hint, reading) for item, hint in zip(data, arguments)])
+        return getattr(kind, "_make", tuple)([decode(item, hint) for item, hint in zip(data, arguments)])
     if not (dataclasses.is_dataclass(kind) or hasattr(kind, "__total__")):
         raise ValueError(f"{kind.__name__} is not a supported type; see dtss.register_type()")
     data = {str(encode(name)): item for name, item in _expect(data, dict).items()}
-    for name in data.keys() - hints.keys():
+    for name in data.keys() - hints.keys() if extra_of(kind) not in TOLERANT else ():
         raise UnknownField(f"{kind.__name__} has no field {name}")
-    values = {name: decode(item, hints[name], reading) for name, item in data.items()}
     if issubclass(kind, dict):
-        return values
+        return {name: decode(item, hints.get(name, Any)) for name, item in data.items()}
+    values = {name: decode(item, hints[name]) for name, item in data.items() if name in hints}
     later = {field.name: values.pop(field.name) for field in dataclasses.fields(kind)
              if not field.init and field.name in values}
     record = kind(**values)
     for name, value in later.items():
         object.__setattr__(record, name, value)  # The class may be frozen.
     return record
-
-
-def _essence(value: Any, strict: bool = False) -> Any:
-    """
-    Return what a round trip must preserve. Unlike ==, this also works for classes that compare by identity.
-
-    `strict` adds what tells equivalent values apart: subclasses, a Decimal's trailing zeros, a time zone's rules,
-    and a model's private values and unset fields.
-    """
-    kind = type(value := _numbers.scalar(value))
-    detail: Any = strict and (float if kind is int else kind)
-    if _numbers.is_special(value):
-        return float, _numbers.spell(value)
-    if not strict and isinstance(value, PurePath) and _codec_of(kind) is PATH:
-        return detail, str(value)
-    if value is None or isinstance(value, (str, int, float)) or (kind is Decimal and value.is_finite() and not strict):
-        return detail, Decimal(str(value)) if kind is float and not value.is_integer() else value
-    if strict and isinstance(value, datetime) and value.tzinfo:
-        detail = kind, value.tzinfo.utcoffset(None)
-    if _codec_of(kind) or isinstance(value, Enum):
-        return detail, _codec_of(kind) or kind, json.dumps(encode(value))
-    if isinstance(value, (list, tuple, set, frozenset)):
-        items = [_essence(item, strict) for item in value]
-        return detail, tuple(items) if isinstance(value, (list, tuple)) else frozenset(items)
-    if isinstance(value, dict):
-        return detail, dict, frozenset(_essence(item, strict) for item in value.items())
-    if is_model(kind) and not strict:
-        return kind, _Fields(_models.fields(value))
-    if dataclasses.is_dataclass(kind) or is_model(kind):
-        return kind, _essence(_members(value), strict)
-    return value if kind is Opaque else Opaque(value)
-
-
-class _Fields(Opaque):
-    """The fields of a model, which are also equivalent if Pydantic calls them equal."""
-
-    def __eq__(self, other: Any) -> bool:
-        return type(other) is _Fields and (Opaque(self.value) == Opaque(other.value)
-                                           or bool(_essence(self.value) == _essence(other.value)))
-
-    __hash__ = Opaque.__hash__
-
-
-def _members(value: Any) -> Dict[Any, Any]:
-    if is_model(type(value)):
-        return _models.state(value)
-    if isinstance(value, (list, tuple)):
-        return dict(enumerate(value))
-    return _fields(value) if dataclasses.is_dataclass(value) else value if isinstance(value, dict) else {}
-
-
-def _difference(value: Any, copy: Any, path: str = "") -> Tuple[str, Any, Any]:
-    """Return the path of the first part that differs, and both versions of that part."""
-    old, new = _members(value), _members(copy)
-    is_alike = type(value) is type(copy) or (type(value), type(copy)) == (tuple, list)
-    for key in old if isinstance(value, dict) and isinstance(copy, dict) else ():
-        if key not in new and (text := _text(encode(key))) in new:
-            return path[1:], key, text
-    for name in old if is_alike and old.keys() == new.keys() else ():
-        if _essence(old[name]) != _essence(new[name]):
-            return _difference(old[name], new[name], f"{path}.{name}" if isinstance(name, str) else path)
-    return path[1:], value, copy
-
-
-def _changes(value: Any, copy: Any, path: str = "") -> Iterator[Tuple[str, Any, Any]]:
-    """Like _difference() for equivalent values, but yield all parts that differ, including containers and keys."""
-    if _essence(value, True) == _essence(copy, True):
-        return
-    old, new = ({item: item for item in each} if isinstance(each, (set, frozenset)) else _members(each)
-                for each in (value, copy))
-    is_comparable = old and old.keys() == new.keys()
-    if type(value) is not type(copy) or not is_comparable:
-        yield path[1:], value, copy
-    keys = {key: key for key in new}
-    for name in old if is_comparable else ():
-        yield from _changes(name, keys[name], path)
-        yield from _changes(old[name], new[name], f"{path}.{name}" if isinstance(name, str) else path)
-
-
-def _is_expected(old: Any, new: Any, kinds: List[Any]) -> bool:
-    """Whether the annotation, whose classes are `kinds`, asks for this change, as dict does for a Counter."""
-    if type(old) is type(new):
-        return type(old) is Decimal and bool(old == new)  # Pydantic 1 drops trailing zeros.
-    if type(old) in kinds or (Any in kinds and type(new) in SCALARS) or _loses_zone(old, new):
-        return False
-    if isinstance(old, PurePath) and type(new) is str:
-        return str in kinds
-    for kind in kinds if isinstance(old, (type(new), tuple, frozenset)) else ():
-        with suppress(TypeError):  # Any, unions and TypedDicts have no instances.
-            if isinstance(old, kind) and isinstance(new, kind):
-                return True
-    return False
-
-
-def _loses_zone(old: Any, new: Any) -> bool:
-    return isinstance(old, datetime) and bool(old.tzinfo) and _essence(old, True)[0][1] != _essence(new, True)[0][1]
-
-
-def check(value: Any, copy: Any, kinds: List[Any], is_result: bool = False) -> str:
-    """
-    Return "" if the copy is the value that its annotation promises, or how it differs if it is equivalent. Else raise
-    ValueError. `kinds` are the classes that the annotation names. A job's result may have lists for its tuples, as in
-    Celery, unless the annotation names a tuple.
-    """
-    if _essence(copy, True) == _essence(value, True):
-        return ""
-    if _essence(copy) == _essence(value):
-        for path, old, new in _changes(value, copy):
-            if _essence(old) != _essence(new):
-                return f"loses the value of its field {path}"
-            is_plain_tuple = is_result and (type(old), type(new)) == (tuple, list) and tuple not in kinds
-            if not is_plain_tuple and not _is_expected(old, new, kinds):
-                change = (f"the time zone {old.tzinfo} becomes an offset; pass UTC" if _loses_zone(old, new) else
-                          f"{type(old).__name__} becomes {type(new).__name__}; annotate the exact type, or convert it")
-                return f"becomes an equivalent value{path and ' in its field ' + path}: {change}"
-        return ""
-    path, old, new = _difference(value, copy)
-    types = "" if type(new) is type(old) else f" ({type(old).__name__} becomes {type(new).__name__})"
-    raise ValueError(f"{'its field ' + path if path else 'it'} would change when converted to JSON and back{types}")

@@ -11,6 +11,7 @@ from __future__ import annotations
 
 import enum
 import functools
+import json
 import re
 import time
 from collections import Counter
@@ -19,21 +20,20 @@ from datetime import timedelta
 from typing import TYPE_CHECKING, Any, Callable, Dict, Iterator, List, NamedTuple, Optional, Tuple
 
 from . import _declared as c
-from . import _findings, _foreign, _json, _order, _packed, _read_ahead, _splice
+from . import _equality, _foreign, _json, _order, _packed, _read_ahead, _results, _splice, _zones
 from ._annotations import is_model
-from ._call import RawShape, Shape, code_of, from_json, is_json, to_json, unchecked
+from ._call import RawShape, Shape, from_json, to_json, unchecked
 from ._control import Fatal
-from ._convert import Origin, Returned, encode, untyped
+from ._convert import Origin, Returned, encode, needs_conversion, untyped
 from ._exceptions import Error, Outage, Refused
-from ._findings import VALUE_CHANGED, Finding, Findings, Policy
 from ._info import JobInfo, info_of
 from ._interrupt import deadline
 from ._models import UnknownField, pairs, sets_a_default
 from ._options import Options
 from ._packed import Form, form_of
 from ._records import Work
-from ._spec import (AFTER_WHEN, CHANGED_HEADER, CONVERTED_HEADER, NIL_HEADER, ORDER_HEADER, UNSET_HEADER, Packed,
-                    dependency_id, has_room, unique_key)
+from ._spec import (AFTER_WHEN, CHANGED_HEADER, CONVERTED_HEADER, NIL_HEADER, ORDER_HEADER, UNSET_HEADER, ZONES_HEADER,
+                    Packed, dependency_id, unique_key)
 from ._splice import REFERENCE
 from ._stall import watching
 
@@ -50,18 +50,18 @@ class Conversion(enum.IntEnum):
     """How a parameter's annotation applies. Of an argument and the results inside it, the highest value counts."""
 
     NONE = 0  # The value is passed as it is.
-    LENIENT = 1  # Nobody has checked the value. If it does not match, it is passed as plain JSON, with a warning.
-    STRICT = 2  # Python has converted the value to JSON. If it does not match, the attempt fails.
+    FOREIGN = 1  # Another program has written the JSON. It is passed as it is if the annotation converts nothing.
+    CHECKED = 2  # Python has converted the value to JSON, so it must match the annotation.
 
 
 class Producer(NamedTuple):
     """The job that has returned an argument."""
 
     name: str  # of its task, or "" if only the job's retry still exists
-    has_changed_value: bool  # It has that stored warning.
+    has_changed_value: bool  # data 0.9: it has that stored warning.
 
 
-ORIGINS = {Conversion.NONE: Origin.EXACT, Conversion.LENIENT: Origin.ARGUMENT, Conversion.STRICT: None}
+ORIGINS = {Conversion.NONE: Origin.EXACT, Conversion.FOREIGN: Origin.ARGUMENT, Conversion.CHECKED: None}
 
 
 def _replace(value: Any, refer: Callable[[Job[Any]], Any]) -> Any:
@@ -99,15 +99,29 @@ def _replace_jobs(task: Task[Any, Any], args: Tuple[Any, ...], kwargs: Dict[str,
     return args, kwargs, after, uses
 
 
+def _check_inputs(task: Task[Any, Any], args: Tuple[Any, ...], kwargs: Dict[str, Any]) -> None:
+    """Refuse a job as an argument if its return annotation names a class that the parameter's class excludes."""
+    from . import Job
+    for name, job in task.shape.arguments(args, kwargs).items() if task.name in task.queue.tasks else ():
+        if not (isinstance(job, Job) and job._shape and job._shape.name in task.queue.tasks):
+            continue
+        given, taken = job._shape.class_of("return"), task.shape.class_of(name)
+        may_be_json = given is None or not needs_conversion(given) or issubclass(given, (str, int, float, tuple))
+        if given and taken and not (may_be_json or issubclass(given, taken) or issubclass(taken, given)):
+            raise Error(f"{task.name}: argument {name} is the result of {job._shape.name}, which returns "
+                        f"{given.__name__}, not {taken.__name__}; change one of the two annotations")
+
+
 def pack(task: Task[Any, Any], args: Tuple[Any, ...], kwargs: Dict[str, Any], options: Options) -> Packed:
     """Pack a call whose arguments contain jobs or need conversion. Until link(), {"$row":N} is its Nth dependency."""
     shape = task.shape
+    call = args, kwargs
     args, kwargs, after, uses = _replace_jobs(task, args, kwargs, options)
+    if uses and options.when != "failed":
+        _check_inputs(task, *call)
     typed: Dict[str, str] = {}
-    found: Findings = []
-    tag, payload = shape.pack(args, kwargs, typed, found)
-    if found and (problem := _findings.refusal(found, Policy(options.strict, options.allow))):
-        raise Error(problem)
+    zones: Dict[str, _zones.Runs] = {}
+    tag, payload = shape.pack(args, kwargs, typed, zones)
     converted = [name for name in typed if typed[name]]
     if uses and (len(ROW.findall(payload)) != uses or REFERENCE.search(payload)):
         raise Error(f'{shape.name}: a call that has jobs as arguments cannot also contain data like {{"$job": 1}} or '
@@ -119,12 +133,12 @@ def pack(task: Task[Any, Any], args: Tuple[Any, ...], kwargs: Dict[str, Any], op
         payload = _packed.mark_text(payload, [args, kwargs], encode([args, kwargs]))
     options = options._replace(after=after, tags=[*options.tags, *tags])
     if typed:  # Even an empty list tells the worker to leave the other arguments alone.
-        payload, options = _add_conversion_headers(shape, [args, kwargs], payload, options, converted, found)
+        payload, options = _add_conversion_headers(shape, [args, kwargs], payload, options, converted, zones)
     return Packed(tag, payload, options)
 
 
 def _add_conversion_headers(shape: Shape, arguments: List[Any], payload: bytes, options: Options,
-                            converted: List[str], found: Findings) -> Tuple[bytes, Options]:
+                            converted: List[str], zones: Dict[str, _zones.Runs]) -> Tuple[bytes, Options]:
     """Describe the converted arguments to the worker. A model's unset fields move from the payload to a header."""
     headers = {**options.headers, CONVERTED_HEADER: ",".join(converted)}
     if stamps := {stamp for name in converted for stamp in shape.stamps(name)}:
@@ -134,8 +148,11 @@ def _add_conversion_headers(shape: Shape, arguments: List[Any], payload: bytes, 
         if derives_key and sets_a_default(arguments, encode(arguments)):
             options = options._replace(key=unique_key(shape, payload, _packed.key_marks(payload)))
         payload, headers[UNSET_HEADER] = _packed.detach(payload)
-    if found and VALUE_CHANGED not in options.allow and has_room(headers):
-        headers[CHANGED_HEADER] = found[0].subject
+    if zones:
+        headers[ZONES_HEADER] = json.dumps(zones, separators=(",", ":"))
+        if len(headers[ZONES_HEADER]) > c.DTSS_HEADER_VALUE_LEN_MAX:
+            raise Error(f"{shape.name}: argument {', '.join(zones)}: the names of the time zones take more than "
+                        f"{c.DTSS_HEADER_VALUE_LEN_MAX} bytes; sort the datetimes by zone, or pass them in UTC")
     return payload, options._replace(headers=headers)
 
 
@@ -278,119 +295,95 @@ def _spliced(payload: bytes, results: Dict[bytes, Any]) -> bytes:
 def _producer(queue: Queue, work: Work, id: bytes) -> Producer:
     with _reading(work, int(id)):
         info: Optional[JobInfo] = _describe(queue, int(id), info_of)
-    return Producer(info.name, has_changed_value(info)) if info else Producer("", False)
+    return Producer(info.name, _results.has_changed_value(info)) if info else Producer("", False)
 
 
-def has_changed_value(job: JobInfo) -> bool:
-    return any(warning.code == VALUE_CHANGED for warning in job.warnings)
-
-
-def _is_damaged(shape: Optional[Shape], producer: Producer, result: bytes, to_model: bool) -> bool:
-    """Whether an ordinary job has stored a result that no reader can restore, such as one with a masked secret."""
-    if not producer.has_changed_value or form_of(result) is not Form.INEXACT:
-        return False
-    if shape is not None and shape.names_a_class("return"):
-        return not shape.is_wider(_packed.loads(result))
-    return to_model
-
-
-def _as_returned(task: Task[Any, Any], name: str, producer: Producer, result: bytes, found: Findings) -> Returned:
+def _as_returned(task: Task[Any, Any], name: str, producer: Producer, result: bytes) -> Returned:
     """
-    Restore a result by the return annotation of its producer, for parameter `name`. The first matching row applies.
+    Prepare a result for parameter `name`. The producer's return annotation restores it, with these exceptions, in which
+    the parameter's annotation must convert the JSON:
 
-        1  This worker does not know the producer                   left as JSON
-        2  In doubt, and the return annotation is of JSON types     left as JSON
-        3  In doubt, local, and the parameter names a class         left as JSON, for that class to convert
-        4  The return annotation matches                            restored
-        5  In doubt, unless only the producer names a class         left as JSON
-        6  Otherwise                                                an error
-
-    A result is in doubt if it is remote or inexact, and the parameter has an annotation, which may fit it better.
+        This worker does not know the producer.
+        The parameter names types, and the return annotation did not restore the result.
+        The parameter names types, and the declaration of a remote producer names none, or does not match.
     """
-    def add(problem: str, code: str = VALUE_CHANGED) -> None:
-        found.append(Finding(code, name, f"{task.name}: argument {name}{problem}"))
-
-    remote, annotated = producer.name not in task.queue.tasks, task.shape.is_annotated(name)
+    remote = producer.name not in task.queue.tasks
     shape = task.queue._remote.get(producer.name) if remote else task.queue.tasks[producer.name].shape
-    has_class, form = task.shape.names_a_class(name), form_of(result)
-    loses_types = form is Form.INEXACT or (form is Form.CONVERTED and shape is None)
-    if loses_types and not annotated:
-        task.shape.log_once(name, "untyped", f"{task.name}: argument {name} is a result that no annotation restores, "
-                                             "so it may arrive as plain JSON; annotate the parameter")
-        if shape is None or not shape.names_a_class("return"):
-            add(" is a converted result, so its parameter needs a type annotation")
-    if _is_damaged(shape, producer, result, task.shape.names_a_class(name, is_model)):
-        add(f" is a result of {producer.name} that has lost a part of its value")
-    in_doubt = annotated and (remote or form is Form.INEXACT)
-    if shape is None or (in_doubt and "return" not in shape.typed):  # rows 1 and 2
-        task.shape.check_order(name, result, found)
-        return unchecked(result)
-    if in_doubt and not remote and has_class:  # row 3
-        task.shape.check_order(name, result, found)
-        return Returned(_packed.loads(result), Origin.INEXACT if shape.names_a_class("return") else Origin.CONVERTED)
-    of_result: Findings = []
-    try:
-        value = shape.unpack_result(result, remote, of_result)
-    except Error as error:
-        if in_doubt and (has_class or not shape.names_a_class("return")):  # row 5
-            if isinstance(error, UnknownField) or not has_class:
-                add(f": {error}", code_of(error))
-            return unchecked(result)
-        raise type(error)(f"{task.name}: argument {name}: {error}") from None
-    found += [each._replace(subject=name + each.subject[len(shape.result_subject):],
-                            problem=f"{task.name}: argument {name}: {each.problem}") for each in of_result]
-    return Returned(value, Origin.EXACT)
+    names_types = name in task.shape.typed or (name in task.shape.names and task.shape.may_spell_floats(name, result))
+    subject = f"{task.name}: argument {name}"
+    if producer.has_changed_value and _results.is_damaged(result, shape, task.shape.names_a_class(name, is_model)):
+        raise Error(f"{subject} is a result of {producer.name} that has lost a part of its value; {_results.REDO}")
+    is_inexact = form_of(result) is Form.INEXACT
+    if shape is not None and not (names_types and (is_inexact or (remote and "return" not in shape.typed))):
+        try:
+            value = shape.unpack_result(result, remote)
+            return Returned(value, Origin.EXACT, is_whole=not _json.is_plain(value))
+        except Error as error:
+            if not (is_inexact or (remote and names_types)):
+                raise type(error)(f"{subject}: {error}") from None
+    task.shape.check_order(name, result)
+    return unchecked(result)
 
 
 def _is_converted(result: Any) -> bool:
     return isinstance(result, bytes) and form_of(result) is not Form.PLAIN
 
 
-def _input(task: Task[Any, Any], name: str, result: Any, producer: Callable[[], Producer], has_types: bool,
-           found: Findings) -> Tuple[Any, Conversion]:
+def _input(task: Task[Any, Any], name: str, result: Any, producer: Callable[[], Producer],
+           has_types: bool) -> Tuple[Any, Conversion]:
     """
     Return the value that replaces a reference in parameter `name`, and the conversion that it needs.
 
         a failure, or no result                                     NONE
         plain JSON of a local task, or without a type to apply      NONE
-        plain JSON of another program                               LENIENT
-        converted, but equal to its JSON, as a StrEnum is           LENIENT
-        converted                                                   STRICT
+        plain JSON of another program, if nothing has restored it   FOREIGN
+        converted, for an annotation that cannot be applied         FOREIGN
+        converted, or restored by a remote task's declaration       CHECKED
 
     `has_types`: the parameter or a remote task has an annotation beyond JSON. Calling `producer` costs a request.
     """
     if isinstance(result, Error) or not result:
         return result or None, Conversion.NONE
+    if reason := _packed.why_lost(result):
+        raise Error(f"{task.name}: argument {name}: {reason}")
     result = _splice.for_loads(result)
     if not _is_converted(result) and (not has_types or producer().name in task.queue.tasks):
         return Returned(from_json(result), Origin.EXACT), Conversion.NONE
-    returned = _as_returned(task, name, producer(), result, found)
-    equals_json = returned.exact and not _json.is_plain(returned.value) and is_json(returned.value)
-    return returned, Conversion.STRICT if _is_converted(result) and not equals_json else Conversion.LENIENT
+    returned = _as_returned(task, name, producer(), result)
+    is_typed = _is_converted(result) or (returned.exact and returned.is_whole)
+    is_checked = is_typed and name in task.shape.names and task.shape.is_usable(name)
+    return returned, Conversion.CHECKED if is_checked else Conversion.FOREIGN
 
 
 def _conversion(shape: Shape, name: str, payload: bytes, headers: Dict[str, str]) -> Conversion:
     """Return the conversion that an argument needs, apart from the results inside it."""
     if CONVERTED_HEADER in headers:  # A Python submitter has listed the arguments that it has converted.
-        return Conversion.STRICT if name in _listed(headers) else Conversion.NONE
+        return Conversion.CHECKED if name in _listed(headers) else Conversion.NONE
     if name in shape.typed:
-        return Conversion.LENIENT
-    return Conversion.LENIENT if name in shape.names and shape.may_spell_floats(name, payload) else Conversion.NONE
+        return Conversion.FOREIGN
+    return Conversion.FOREIGN if name in shape.names and shape.may_spell_floats(name, payload) else Conversion.NONE
 
 
 def _listed(headers: Dict[str, str]) -> List[str]:
     return names.split(",") if (names := headers.get(CONVERTED_HEADER)) else []
 
 
-def _adopt(shape: Shape, name: str, data: Any, given: Any, found: Findings) -> Any:
+def _adopt(shape: Shape, name: str, data: Any, given: Any) -> Any:
     """Convert an argument of a program that may count durations in seconds."""
-    value = shape.adopt(name, data, found)
+    value = shape.adopt(name, data)
     for part, form in pairs(value, given):
         if type(part) is timedelta and type(form) is int and 0 < abs(form) < _foreign.AMBIGUOUS_NS:
-            problem = f"{shape.name}: argument {name}: {form} could be seconds or nanoseconds"
-            shape.log_once(name, "duration", f"{problem}; it is passed as plain JSON")
-            found.append(shape.finding(name, problem))
-            return untyped(data)
+            raise Error(f"{shape.name}: argument {name}: {form} could be seconds or nanoseconds; a timedelta needs "
+                        "nanoseconds, so annotate a number of seconds as float")
+    return value
+
+
+def _with_tuples(shape: Shape, name: str, data: Any) -> Any:
+    """A tuple in a result is stored as a plain list, so the parameter's annotation may make it a tuple again."""
+    value = untyped(data)
+    with suppress(Error):
+        if not _equality.change_of(value, copy := shape.decode(name, data)):
+            return copy
     return value
 
 
@@ -405,55 +398,72 @@ def _fill(data: Any, origin: Optional[Origin], results: Dict[bytes, Any], get: C
     return Returned(untyped(data) if origin is Origin.EXACT else data, origin) if origin else data
 
 
-def unpack(task: Task[Any, Any], work: Work, headers: Dict[str, str],
-           found: Findings) -> Tuple[Tuple[Any, ...], Dict[str, Any]]:
+def _check_arguments(shape: Shape, values: Dict[str, Any], headers: Dict[str, str], results: Dict[bytes, Any]) -> None:
+    """Raise UnknownField if the submitter had other types than this worker, or Error if this worker has none."""
+    listed, written = _listed(headers), list(map(int, headers.get(ORDER_HEADER, "").split()))
+    for name in listed:
+        if shape.says_nothing(name):
+            raise Error(f"{shape.name}: argument {name} was converted to JSON, so it needs a parameter of that name "
+                        "with a type annotation")
+        others = (stamp for other in listed for stamp in shape.stamps(other))
+        if written and (problem := _order.problem(shape.stamps(name), written, others)):
+            raise UnknownField(f"{shape.name}: argument {name}: {problem}")
+    for name in shape.with_typed_dicts:
+        shape.check_keys(name, _fill(values.get(name), None, results, lambda id: None))
+
+
+def _parse(shape: Shape, payload: bytes, headers: Dict[str, str]) -> Dict[str, Any]:
+    """Return the JSON of each argument, with what the headers add to it."""
+    values: Dict[str, Any] = _packed.loads(payload, headers.get(UNSET_HEADER))
+    zones = json.loads(headers.get(ZONES_HEADER, "{}"))
+    for name in values:
+        if name in zones:
+            try:
+                values[name] = _zones.with_runs(values[name], zones[name])
+            except ValueError as error:
+                raise Error(f"{shape.name}: argument {name}: {error}") from None
+        if NIL_HEADER in headers:
+            with suppress(Exception):  # Decoding reports an annotation that cannot be evaluated.
+                values[name] = _foreign.adapt(values[name], shape._annotation(name))
+    return values
+
+
+def unpack(task: Task[Any, Any], work: Work, headers: Dict[str, str]) -> Tuple[Tuple[Any, ...], Dict[str, Any]]:
     """
     Rebuild a call, with the result of each job in place of its reference. Conversion explains the annotations.
 
-    `found` gets the arguments that do not arrive as they were sent.
+    Raise UnknownField if the job needs another version of the code, and Error if an argument would not arrive equal.
     """
-    if changed := headers.get(CHANGED_HEADER):
-        found.append(Finding(VALUE_CHANGED, changed, f"{task.name}: argument {changed} has changed at its submission"))
     shape, results = task.shape, _read(task.queue, work) if TAG in work.tags else {}
-    listed, has_nil = _listed(headers), NIL_HEADER in headers
+    has_nil, changed = NIL_HEADER in headers, headers.get(CHANGED_HEADER)
     has_remote_types = bool(results) and any("return" in other.typed for other in task.queue._remote.values())
-    arguments_are_json = not (listed or has_nil or shape.typed.keys() - {"return"})
+    has_types = shape.typed.keys() - {"return"} or shape.with_typed_dicts
+    arguments_are_json = not (_listed(headers) or has_nil or changed or has_types)
     results_are_json = not (has_remote_types or any(isinstance(r, Error) or _is_converted(r) for r in results.values()))
     if task._raw or (arguments_are_json and results_are_json):
         return shape.unpack(_spliced(work.payload, results) if results else work.payload, work.tag)
-    values = _packed.loads(work.payload, headers.get(UNSET_HEADER))
+    values = _parse(shape, work.payload, headers)
+    _check_arguments(shape, values, headers, results)
     needed = {name: _conversion(shape, name, work.payload, headers) for name in values}
     producer = functools.lru_cache(maxsize=None)(functools.partial(_producer, task.queue, work))
 
     def get(name: str, id: bytes) -> Any:
         value, conversion = _input(task, name, results[id], lambda: producer(id),
-                                   has_remote_types or name in shape.typed, found)
+                                   has_remote_types or name in shape.typed)
         needed[name] = max(needed[name], conversion)
         return value
 
-    for name in listed:
-        written = list(map(int, headers.get(ORDER_HEADER, "").split()))
-        if written and (reordered := _order.problem(shape.stamps(name), written)):
-            raise UnknownField(f"{task.name}: argument {name}: {reordered}")
-    for name in values:
-        if name in listed and not shape.is_annotated(name):
-            problem = (f"{task.name}: argument {name} was converted to JSON, so it needs a parameter of that name "
-                       "with a type annotation")
-            if TYPED_TAG in work.tags:
-                raise Error(problem)
-            shape.log_once(name, "untyped", problem)  # The value may equal its JSON, as a StrEnum does.
-            found.append(shape.finding(name, problem))
-        if has_nil:
-            with suppress(Exception):  # Decoding reports an annotation that cannot be evaluated.
-                values[name] = _foreign.adapt(values[name], shape._annotation(name))
-        given, origin = values[name], ORIGINS[needed[name]]
+    for name, given in values.items():
+        origin = ORIGINS[needed[name]]
+        if name == changed:  # data 0.9: the argument has lost a type, such as that of a path, at its submission.
+            origin, needed[name] = Origin.INEXACT, Conversion.CHECKED
         data = _fill(given, origin, results, functools.partial(get, name))  # get() may increase needed[name].
         if needed[name] is Conversion.NONE or name not in shape.names:
-            values[name] = untyped(data)
-        elif needed[name] is Conversion.STRICT:
-            is_of_release_0_4 = name in listed and UNSET_HEADER not in headers and data is given
-            values[name] = shape.decode(name, data, found, is_stored=is_of_release_0_4)
+            takes_tuples = results and shape.has_tuples(name) and REFERENCE.search(to_json(given, "argument"))
+            values[name] = _with_tuples(shape, name, data) if takes_tuples else shape.untyped(name, data)
+        elif needed[name] is Conversion.CHECKED:
+            values[name] = shape.decode(name, data)
         else:
             may_count_seconds = origin is Origin.ARGUMENT and not has_nil
-            values[name] = _adopt(shape, name, data, given if may_count_seconds else None, found)
+            values[name] = _adopt(shape, name, data, given if may_count_seconds else None)
     return shape.call_of(values, work.tag)

@@ -11,11 +11,11 @@ from typing import (TYPE_CHECKING, Any, Callable, Generator, Generic, Iterable, 
                     Set, Tuple, Type, Union, cast)
 
 from . import _declared as c
-from . import _findings, _info, _inputs, _loop, _options, _read_ahead, _results
+from . import _info, _loop, _options, _packed, _read_ahead, _results
+from ._annotations import is_model, parts_of
 from ._attempt import current, log, running, waiter
 from ._call import Shape, from_json
 from ._exceptions import NOT_FOUND, Error, Refused, Stopped, because, lacks_cell
-from ._findings import VALUE_CHANGED, Finding, Findings, Policy
 from ._info import Eta, JobInfo
 from ._interrupt import aside, deadline, time_left
 from ._native import OVERRUN_S, PATIENCE_S
@@ -25,7 +25,7 @@ from ._records import View, tag_prefix
 from ._safe_points import checkpoint, interruptible
 from ._system import CAN_FORK
 from ._typing import R, T, Duration
-from ._warnings import codes_in, relayed, warn
+from ._warnings import relayed, warn
 
 if TYPE_CHECKING:
     from ._queue import Queue
@@ -81,17 +81,15 @@ class Job(Generic[R]):
     If the job did not succeed and `dtss retry` has replaced it, the handle follows the new job; `id` stays the same.
     """
 
-    __slots__ = ("queue", "_id", "_raw", "_keyed", "_seen", "_shape", "_ref", "_debounced", "_unique", "_policy",
-                 "_has_retried")
+    __slots__ = ("queue", "_id", "_raw", "_keyed", "_seen", "_shape", "_ref", "_debounced", "_unique", "_has_retried")
 
     def __init__(self, queue: Queue, id: Union[int, Callable[[], Optional[int]]], raw: bool = False,
                  keyed: bool = False, shape: Optional[Shape] = None, debounced: bool = False,
-                 unique: bool = False, policy: Optional[Policy] = None) -> None:
+                 unique: bool = False) -> None:
         """Use Task.submit() or Queue.job() instead. With tx=, `id` is a function that polls for the job's ID."""
         self.queue, self._id, self._raw, self._keyed, self._shape = queue, id, raw, keyed, shape
         self._ref = id.ref if isinstance(id, Row) else None
         self._debounced, self._unique = debounced, unique
-        self._policy = policy  # of the call that has submitted the job, for reading its result
         self._seen: Tuple[int, int, object] = (0, 0, None)  # The ID, creation time and session of the last lookup.
         self._has_retried = False
 
@@ -207,7 +205,7 @@ class Job(Generic[R]):
                           f"list them with jobs(retried=False), and to run it once more, retry job {view.id}")
         id = self.queue._hub.retry(view.id)
         self._has_retried = True
-        return Job(self.queue, id, self._raw, shape=self._shape, policy=self._policy)
+        return Job(self.queue, id, self._raw, shape=self._shape)
 
     def remove(self) -> None:
         """
@@ -263,21 +261,10 @@ class Job(Generic[R]):
     def result_as(self, kind: Type[T], timeout: Optional[Duration] = None) -> T:
         """Like result(), but convert the JSON to this type. Use it for a job that another language has run."""
         view = self._warn(self._finished(_options.seconds(timeout)))
-        found: Findings = []
-        value: T = _results.convert(self._stored(view) or b"null", kind, f"the result of {self}", found)
-        self._settle(view, found)
-        return value
-
-    def _settle(self, view: View, found: Findings) -> None:
-        """Refuse a changed result if its job or the reader is strict. An ordinary job that reads it gets a warning."""
-        if not found:
-            return
-        policy = self._policy or self.queue._hub.describe(view.id, lambda job: Policy(
-            self.queue.strict or bool(job.spec[0].strict), codes_in(job.spec[0].allow)))
-        if problem := _findings.refusal(found, policy):
-            raise Error(problem)
-        if attempt := current():
-            attempt._settle_read(found)
+        result = self._stored(view) or b"null"
+        shape = None if form_of(result) is Form.PLAIN else self._producer()
+        self._check_complete(view, result, shape, any(is_model(part) for part, _ in parts_of(kind)))
+        return cast(T, _results.convert(result, kind, f"the result of {self}", shape))
 
     def _warn(self, view: View) -> View:
         """Issue the stored warnings of a finished job."""
@@ -409,20 +396,29 @@ class Job(Generic[R]):
         result = self._stored(view)
         if self._raw or not (result and (form_of(result) is not Form.PLAIN or self.queue._remote)):
             return cast(R, result if self._raw else from_json(result))
-        name, tasks = self._shape.name if self._shape else self.info().name, self.queue.tasks
-        self._shape = self._shape or (tasks[name].shape if name in tasks else self.queue._remote.get(name))
+        shape = self._producer()
+        self._check_complete(view, result, shape, False)
+        if shape is not None:
+            return cast(R, shape.unpack_result(result, shape.name not in self.queue.tasks))
+        if form_of(result) is not Form.PLAIN:
+            raise Error(f"the result of {self} was converted to JSON, and this program does not know its task; import "
+                        "the task, or name the type with result_as()")
+        return cast(R, from_json(result))
+
+    def _producer(self) -> Optional[Shape]:
+        """Return the shape of the job's task, if this program has registered or declared that task."""
         if self._shape is None:
-            return cast(R, from_json(result))
-        found: Findings = []
-        value: R = self._shape.unpack_result(result, name not in tasks, found)
-        is_inexact = form_of(result) is Form.INEXACT
-        if is_inexact and view.has_warnings and _inputs.has_changed_value(self.info()):
-            found.append(Finding(VALUE_CHANGED, "result", f"the result of {name} has lost a part of its value"))
-        self._settle(view, found)
-        if is_inexact and name in tasks:
-            self._shape.warn("return", "becomes an equivalent value, or loses a part, because the return annotation "
-                                       "does not restore it; the worker's log names the part and its type")
-        return value
+            name, tasks = self.info().name, self.queue.tasks
+            self._shape = tasks[name].shape if name in tasks else self.queue._remote.get(name)
+        return self._shape
+
+    def _check_complete(self, view: View, result: bytes, shape: Optional[Shape], to_model: bool) -> None:
+        """Raise Error if the stored result lacks a part of the value that the function has returned."""
+        if reason := _packed.why_lost(result):
+            raise Error(f"{self} has succeeded, but {reason}")
+        may_be_damaged = view.has_warnings and _results.is_damaged(result, shape, to_model)
+        if may_be_damaged and _results.has_changed_value(self.info()):
+            raise Error(f"the result of {self} has lost a part of its value; {_results.REDO}")
 
 
 async def _aside(function: Callable[..., R], *arguments: Any) -> R:

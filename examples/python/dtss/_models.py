@@ -7,12 +7,16 @@ import json
 import re
 from collections import deque
 from contextlib import suppress
+from datetime import datetime
 from typing import Any, Dict, Iterator, List, Optional, Set, Tuple
 
-from ._annotations import is_model, parts_of
+from . import _zones
+from ._annotations import extra_of, is_model, parts_of
 from ._exceptions import Error
 from ._json import Unset
 from ._numbers import is_special, spell
+
+TOLERANT = ("ignore", "allow")  # the values of `extra` with which a class accepts unknown fields
 
 
 class UnknownField(Error):
@@ -68,12 +72,20 @@ def fields(model: Any) -> Dict[str, Any]:
     return {name: vars(model).get(name) for name in names_of(type(model)).values()}
 
 
-def state(model: Any) -> Dict[str, Any]:
-    """Return each declared, extra and private value, and whether it has been set."""
-    values, used = fields(model), _set_fields(model)
-    values.update((name, getattr(model, name, None)) for name in used - values.keys())
-    values.update((name, Opaque(getattr(model, name, None))) for name in model.__private_attributes__)
-    return {name: (value, name in used or has_root(type(model))) for name, value in values.items()}
+def extra_fields(model: Any) -> Dict[str, Any]:
+    """Return the values of the fields that extra="allow" has kept."""
+    if _is_v2(type(model)):
+        return model.model_extra or {}
+    return {name: vars(model).get(name) for name in _set_fields(model).difference(model.__fields__)}
+
+
+def origin_of(kind: type) -> type:
+    """Return the generic model behind a class such as Page[Order]. Return any other class as it is."""
+    return getattr(kind, "__pydantic_generic_metadata__", {}).get("origin") or kind
+
+
+def _root_name(kind: type) -> str:
+    return "root" if _is_v2(kind) else "__root__"
 
 
 def _validate(kind: Any, data: Any) -> Any:
@@ -85,7 +97,7 @@ def pairs(value: Any, data: Any, parsed: bool = False) -> Iterator[Tuple[Any, An
     kind = type(value)
     inner: List[Tuple[Any, Any]] = []
     if has_root(kind):
-        inner = [(value.root if _is_v2(kind) else value.__root__, data)]
+        inner = [(getattr(value, _root_name(kind)), data)]
     elif isinstance(data, dict) and isinstance(value, dict):
         inner = [(item, data.get(key, part)) for (key, item), part in zip(value.items(), data.values())]
     elif _has_fields(value, data):
@@ -113,20 +125,60 @@ def _dump(model: Any) -> str:
                else model.json(by_alias=True))
 
 
+def _places(value: Any, data: Any) -> List[Tuple[Any, Any]]:
+    """Return each member of a value, after the key or index of its JSON."""
+    if _has_fields(value, data):
+        return [(key, getattr(value, name, None)) for key, name in names_of(type(value)).items() if key in data]
+    if isinstance(data, dict) and isinstance(value, dict):
+        return list(zip(data, value.values()))
+    if isinstance(data, list) and isinstance(value, (list, tuple)):
+        return list(zip(range(len(data)), value))
+    return []
+
+
+def _with_marked_zones(value: Any, data: Any) -> Any:
+    """Pydantic writes only the offset of a datetime, so add the name of its zone to the JSON."""
+    if has_root(type(value)):
+        return _with_marked_zones(getattr(value, _root_name(type(value))), data)
+    if isinstance(value, datetime):
+        return _zones.marked(data, value)
+    for place, item in _places(value, data):
+        data[place] = _with_marked_zones(item, data[place])
+    if isinstance(value, dict) and isinstance(data, dict) and len(value) == len(data):
+        return {_with_marked_zones(key, text): data[text] for key, text in zip(value, data)}
+    return data
+
+
+def _with_zones(value: Any, data: Any) -> Any:
+    """Put the zones of the JSON back into a value that Pydantic has parsed without them."""
+    kind = type(value)
+    if has_root(kind):
+        object.__setattr__(value, _root_name(kind), _with_zones(getattr(value, _root_name(kind)), data))
+    elif isinstance(data, str) and (found := _zones.WITH_ZONE.fullmatch(data)):
+        if isinstance(value, datetime) and value.tzinfo:
+            return _zones.in_zone(value, found[2])
+        return data if value == found[1] else value
+    elif _has_fields(value, data):
+        for key, item in _places(value, data):
+            object.__setattr__(value, names_of(kind)[key], _with_zones(item, data[key]))
+    elif isinstance(value, dict) and isinstance(data, dict):
+        items = [(_with_zones(key, text), _with_zones(item, data.get(key, data[text])))
+                 for (key, item), text in zip(value.items(), data)]
+        for key, item in items:
+            value.pop(key, None)  # The dict would keep an equal key that lacks the zone.
+            value[key] = item
+    elif isinstance(value, (list, tuple)) and isinstance(data, list) and len(value) == len(data):
+        return getattr(kind, "_make", kind)(map(_with_zones, value, data))
+    return value
+
+
 def _spelled(model: Any, text: str) -> Any:
     """Parse a model's JSON. Pydantic writes null or invalid JSON for NaN, so use a string if the model reads that."""
     whole = json.loads(text)
     if not any(is_special(value) for value, _ in pairs(model, whole)):
         return whole
     for value, data in pairs(model, whole):
-        places: Any = ()
-        if _has_fields(value, data):
-            places = [(key, getattr(value, name, None)) for key, name in names_of(type(value)).items() if key in data]
-        elif isinstance(data, dict) and isinstance(value, dict):
-            places = zip(data, value.values())
-        elif isinstance(data, list) and isinstance(value, (list, tuple)):
-            places = zip(range(len(data)), value)
-        for place, item in places:
+        for place, item in _places(value, data):
             data[place] = spell(item) if is_special(item) else data[place]
     with suppress(ValueError):
         if _dump(_validate(type(model), whole)) == text:
@@ -136,7 +188,7 @@ def _spelled(model: Any, text: str) -> Any:
 
 def encode(model: Any) -> Any:
     """Unset fields are included, because other languages lack the defaults and a factory would make other values."""
-    whole = _spelled(model, _dump(model))
+    whole = _with_marked_zones(model, _spelled(model, _dump(model)))
     for value, data in pairs(model, whole):
         if isinstance(value, (set, frozenset)) and isinstance(data, list):
             data.sort(key=json.dumps)
@@ -180,13 +232,6 @@ def hints(kind: Any) -> Dict[str, Any]:
     return {key: found[name] for key, name in names_of(kind).items() if name in found}
 
 
-def _ignores_extra(kind: Any) -> bool:
-    """Whether the class itself says extra="ignore", which is also Pydantic's default."""
-    if _is_v2(kind):
-        return bool(kind.model_config.get("extra") == "ignore")
-    return is_model(kind) and kind.Config.__name__ != "BaseConfig" and getattr(kind.Config, "extra", "") == "ignore"
-
-
 def _is_other_version(problem: Dict[str, Any], kind: Any, data: Any) -> bool:
     """Whether a validation error is about an unknown key, or about a missing field beside one."""
     if problem["type"] not in ("missing", "value_error.missing"):
@@ -198,33 +243,53 @@ def _is_other_version(problem: Dict[str, Any], kind: Any, data: Any) -> bool:
     return isinstance(data, dict) and any(problem["loc"][-1] in keys and data.keys() - keys for keys in known)
 
 
-def decode(whole: Any, kind: Any, partial: bool, lenient: bool) -> Tuple[Any, str]:
-    """
-    Return the model, and a key that Pydantic has dropped without being asked to, or "". Raise UnknownField instead,
-    unless `lenient`, or all fields are filled and the key is unset or `partial` is true.
-    """
-    dropped = ""
+def _parse(kind: Any, whole: Any) -> Any:
+    """Pydantic rejects the name of a zone in a datetime, but a field of another type may need it."""
     try:
-        model = _validate(kind, whole)
+        return _validate(kind, whole)
+    except ValueError:
+        if (stripped := _zones.stripped(whole)) == whole:
+            raise
+    return _with_zones(_validate(kind, stripped), whole)
+
+
+def _check_fields(value: Any, data: Dict[str, Any], needs_unset: bool) -> None:
+    """Raise UnknownField if Pydantic has dropped a key that matters. Then mark the unset fields as such."""
+    kind, names = type(value), names_of(type(value))
+    used = _set_fields(value) if is_model(kind) else {names[key] for key in data if key in names}
+    is_complete = used >= set(names.values())
+    is_migrated = _rewrites_input(kind) and (is_complete or len(used) >= len(data))
+    for key in () if is_migrated or extra_of(kind) in TOLERANT else data:
+        # An unset field may have been renamed, with another default. If it is known, only its alias is not read.
+        is_harmless = type(key) is Unset and (key in names or (is_complete and not needs_unset))
+        if names.get(key, key) not in used and not is_harmless:
+            raise UnknownField(f"{kind.__name__} has no field {key}")
+    used -= {names.get(key) for key in data if type(key) is Unset}
+
+
+def _check_keys(value: Dict[Any, Any], data: Dict[str, Any], model: Any) -> None:
+    """Raise UnknownField if a TypedDict inside the model has dropped a key."""
+    for part, _ in parts_of(model) if extra_of(model) not in TOLERANT else ():
+        is_closed = hasattr(part, "__total__") and extra_of(part) not in TOLERANT
+        if is_closed and value.keys() <= part.__annotations__.keys():
+            for key in data.keys() - part.__annotations__.keys():
+                raise UnknownField(f"{part.__name__} has no field {key}")
+
+
+def decode(whole: Any, kind: Any, needs_unset: bool = False) -> Any:
+    """
+    Return the model. Raise UnknownField if the data sets a field that it lacks, unless its class says to ignore such
+    fields. `needs_unset`: the data may be that of a subclass, so an unset field counts too.
+    """
+    try:
+        model = _parse(kind, whole)
     except ValueError as error:
         if any(_is_other_version(each, kind, whole) for each in getattr(error, "errors", list)()):
             raise UnknownField(str(error)) from None
         raise
     for value, data in pairs(model, whole, parsed=True):
-        if not _has_fields(value, data):
-            continue
-        names = names_of(type(value))
-        used = _set_fields(value) if is_model(type(value)) else {names[key] for key in data if key in names}
-        complete = used >= set(names.values())
-        unknown = [key for key in data if names.get(key, key) not in used]
-        migrated = _rewrites_input(type(value)) and (complete or len(used) >= len(data))
-        if unknown and not (migrated or _ignores_extra(type(value))):
-            # An unset field may have been renamed, with another default.
-            ignored = [key for key in unknown if type(key) is not Unset or not complete]
-            if ignored and not (lenient or (partial and complete)):
-                raise UnknownField(f"{type(value).__name__} has no field {ignored[0]}")
-            # An unset field loses nothing if the model has written it under an alias that it does not read.
-            lost = [key for key in ignored + unknown if type(key) is not Unset or key not in names]
-            dropped = dropped or next(iter(lost), "")
-        used -= {names.get(key) for key in data if type(key) is Unset}
-    return model, dropped
+        if _has_fields(value, data):
+            _check_fields(value, data, needs_unset)
+        elif isinstance(value, dict) and isinstance(data, dict) and len(value) < len(data):
+            _check_keys(value, data, kind)
+    return model

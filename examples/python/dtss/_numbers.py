@@ -25,8 +25,8 @@ def builtin_for(kind: Any) -> Any:
     """Return bool, int, float or str for a scalar class of numpy. Return anything else as it is."""
     numpy = sys.modules.get("numpy")
     if numpy and getattr(kind, "__module__", "") == "numpy" and registered.isdisjoint(getattr(kind, "__mro__", ())):
-        for base, builtin in (("timedelta64", kind), ("bool_", bool), ("integer", int), ("floating", float),
-                              ("str_", str)):
+        for base, builtin in (("timedelta64", kind), ("longdouble", kind), ("bool_", bool), ("integer", int),
+                              ("floating", float), ("str_", str)):
             if getattr(numpy, base) in getattr(kind, "__mro__", ()):
                 return builtin
     return kind

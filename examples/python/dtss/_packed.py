@@ -3,7 +3,7 @@ r"""
 Packs and unpacks the values that stored formats carry in white space, which other readers of JSON ignore, or in tags.
 
     payload      JSON [TRAILER]
-    result       JSON [[TRAILER] [STAMP...] MARK]
+    result       JSON [[TRAILER] [STAMP...] MARK]   or, if no reader can restore it,   "\xff" TEXT MARK
     step value   ["\t"] ["\n" [TRAILER] [STAMP...]] JSON [DIGEST DIGEST]
 
 A TRAILER lists the unset fields of models. Between two "\r", it has one character for each object member in document
@@ -25,6 +25,7 @@ from ._json import Number, Unset
 from ._models import pairs
 
 HEADER_MAX = 512
+_LOST = b"\xff"
 _TRAILER = re.compile(rb"\r([ \t]+)\r")
 _STAMP, _SWAP_BITS = re.compile(rb"\n([ \t]{48})\r"), bytes.maketrans(b"01 \t", b" \t01")
 _BASE64 = re.compile(rb'(?<!\\)"((?:[A-Za-z0-9+/=]{4})+)"')
@@ -43,6 +44,17 @@ def form_of(result: bytes) -> Form:
     if not result.endswith(Form.CONVERTED.value):
         return Form.PLAIN
     return Form.INEXACT if result.endswith(Form.INEXACT.value) else Form.CONVERTED
+
+
+def lost_result(reason: str, limit: int) -> bytes:
+    """Return what stands for a result that cannot be restored. It is not UTF-8, so that no reader takes it as a str."""
+    return (_LOST + reason.encode(errors="replace"))[:limit - len(Form.INEXACT.value)] + Form.INEXACT.value
+
+
+def why_lost(result: bytes) -> str:
+    """Return the first line of the reason that was passed to lost_result(), or "" for any other result."""
+    is_lost = result.startswith(_LOST) and form_of(result) is Form.INEXACT
+    return result[len(_LOST):].decode(errors="replace").partition("\n")[0].rstrip() if is_lost else ""
 
 
 def _flags(data: Any) -> bytes:

@@ -19,7 +19,6 @@ class Work(NamedTuple):
     state: int = 0  # only in lists
     allow: int = 0  # the bits of the warnings that the job allows
     is_strict: bool = False
-    has_alternative: bool = False  # If this worker declines the job, another one gets it.
     attempts_max: int = 1
     schedule: str = ""
     scheduled: str = ""
@@ -142,6 +141,6 @@ def _work(pointer: Any) -> Work:
     data = ctypes.string_at(start, got.headers + headers_len - start)
     name, call, rest = _texts(data[size + 1:], headers_len)
     work = Work(got.task, got.fence, got.attempt, name, data[:size], call, got.timeout_ms, got.state, got.allow,
-                got.is_strict != 0, got.has_alternative != 0, got.attempts_max, *rest)
+                got.is_strict != 0, got.attempts_max, *rest)
     _brief.hub_free(pointer)
     return work

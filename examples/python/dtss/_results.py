@@ -1,38 +1,45 @@
 # SPDX-License-Identifier: MIT
-"""Converts a result to the type that the caller of Job.result_as() names."""
-from typing import Any
+"""Restores a stored result for Job.result() and Job.result_as(), or raises Error if it would not be equal."""
+from __future__ import annotations
+
+from contextlib import suppress
+from typing import Any, Optional
 
 from . import _convert, _order, _packed
 from ._annotations import parts_of
-from ._attempt import log
-from ._call import code_of, unchecked
+from ._call import Shape, unchecked
+from ._convert import Origin, Returned
 from ._exceptions import Error
-from ._findings import UNKNOWN_FIELD, VALUE_CHANGED, Finding, Findings
+from ._info import JobInfo
+from ._packed import Form, form_of
+
+REDO = "correct that task, and submit it again"
 
 
-def convert(result: bytes, kind: Any, what: str, found: Findings) -> Any:
-    """Return the value, and add any change to `found`. Raise Error if it does not match. `what` names the result."""
-    def add(code: str, problem: Any) -> None:
-        found.append(Finding(code, "result", f"{what} does not match {kind}: {problem}"))
+def has_changed_value(job: JobInfo) -> bool:
+    """data 0.9: a result that has lost a part is stored as JSON, and its job has this warning."""
+    return any(warning.code == "value_changed" for warning in job.warnings)
 
-    data, reading = unchecked(result), _convert.Reading()
-    try:
-        value = _convert.restore(data, kind, reading)
-    except Exception as error:
-        try:  # This takes a union's first match, and leaves durations and bytes to Pydantic.
-            value = _convert.restore(data.value, kind)
-        except Exception:
-            raise Error(f"{what} does not match {kind}: {error}") from None
-        log.warning("dtss: %s: %s; it is read as the first type that accepts it", what, error)
-        add(VALUE_CHANGED, error)
-    else:
-        if reading.skipped:
-            log.warning("dtss: %s: %s; the field is skipped", what, reading.skipped)
-        if reading.skipped and reading.field:
-            add(code_of(reading.skipped), reading.skipped)
-        if reading.doubt:
-            add(VALUE_CHANGED, reading.doubt)
+
+def is_damaged(result: bytes, producer: Optional[Shape], to_model: bool) -> bool:
+    """data 0.9: whether the result of a job with that warning lacks a value, such as a secret, and not just a type."""
+    if form_of(result) is not Form.INEXACT:
+        return False
+    if producer is not None and producer.names_a_class("return"):
+        return not producer.is_wider(result) and (to_model or producer.names_a_class("return", _convert.is_record))
+    return to_model
+
+
+def convert(result: bytes, kind: Any, what: str, producer: Optional[Shape]) -> Any:
+    """Convert a result to the type that its reader names. `what` describes the result in an error message."""
     if written := _packed.stamps_in(result):
         if problem := _order.problem(_order.stamps_of(part for part, _ in parts_of(kind)), written):
-            add(UNKNOWN_FIELD, problem)
-    return value
+            raise Error(f"{what} does not match {kind}: {problem}")
+    data = unchecked(result)
+    try:
+        return _convert.decode(Returned(data.value, data.origin), kind)
+    except Exception as error:
+        if producer is not None and form_of(result) is Form.CONVERTED:
+            with suppress(Exception):  # The return annotation knows the member of a union, and the types behind Any.
+                return _convert.decode(Returned(producer.restore(result), Origin.EXACT), kind)
+        raise Error(f"{what} does not match {kind}: {error}") from None

@@ -25,7 +25,8 @@ UNSET_HEADER = "dtss-unset"  # It lists the unset fields of models; see _packed.
 DEFAULTS_HEADER = "dtss-defaults"  # For Go. In the payload, they would change the tag and what a key compares.
 ORDER_HEADER = "dtss-order"  # The JSON of a NamedTuple lacks the names of its fields.
 NIL_HEADER = "dtss-nil"  # Go sets it: null may stand for an empty collection.
-CHANGED_HEADER = "dtss-changed"  # It names an argument that has lost a part, so that the worker stores a warning.
+ZONES_HEADER = "dtss-zones"  # The JSON of a datetime lacks the name of its zone; see _zones.py.
+CHANGED_HEADER = "dtss-changed"  # data 0.9: it names an argument that has lost a part at its submission.
 SQL_HEADER = "dtss-sql"  # dtssd sets it for a call in a row that this package has not written.
 PER_CALL_HEADER = "dtss-per-call"  # It lists the options of the decorator that options() has replaced; see _stale.py.
 

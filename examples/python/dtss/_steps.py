@@ -24,12 +24,11 @@ from contextlib import contextmanager, suppress
 from typing import Any, Callable, Counter, Dict, Iterator, List, NamedTuple, Optional, Set, Tuple, Union
 
 from . import _declared as c
-from . import _numbers, _packed, _step_django, _step_tx
+from . import _numbers, _packed, _step_django, _step_tx, _zones
 from ._attempt import Attempt, _Declined, current, log, running
 from ._call import Shape, from_json, is_interactive, is_json, name_of, to_result
 from ._control import Fatal
 from ._exceptions import Error, Refused, Unstorable, outages
-from ._findings import Findings
 from ._interrupt import aside
 from ._models import UnknownField
 from ._packed import unpack_step
@@ -333,9 +332,9 @@ class Step:
         self.identity, self.named = _identity(function, name), name is not None
         self.name = function.__name__ if name is None else name.rpartition(".")[2]
         try:
-            self.shape = Shape(f"step {self.name}", function, self.name)
+            self.shape = Shape(f"step {self.name}", function)
         except ValueError:  # Some built-in functions have none.
-            self.shape = Shape(f"step {self.name}", lambda *args, **kwargs: None, self.name)
+            self.shape = Shape(f"step {self.name}", lambda *args, **kwargs: None)
         self.signature = self.shape.signature
         if not (key is None or isinstance(key, bool) or callable(key)
                 or (isinstance(key, str) and key in self.signature.parameters)):
@@ -445,14 +444,10 @@ class Step:
         stored = unpack_step(value)
         if not stored.is_typed:
             return from_json(stored.text)
-        found: Findings = []
-        self.shape.check_order("return", stored.text, found)
         try:
-            result = self.shape.decode("return", _packed.loads(stored.text), found, is_stored=True)
+            return self.shape.restore(stored.text)
         except UnknownField as error:
             raise _Declined(error) from None
-        attempt._settle(found, Error)
-        return result
 
     def pack(self, attempt: Attempt, call: Call, result: Any) -> Tuple[str, bytes]:
         """A value that leaves no room for the digests needs the full name."""
@@ -463,10 +458,8 @@ class Step:
         except Unstorable as refusal:
             if self.signature.return_annotation is self.signature.empty or is_json(result):
                 raise
-            found: Findings = []
-            data = self.shape.convert("return", result, refusal, found)
-            attempt._settle(found, Unstorable)
-            mark = _packed.typed_step_prefix(data, self.shape.stamps("return") if attempt._work.is_strict else ())
+            data = _zones.attached(self.shape.convert("return", result, refusal))
+            mark = _packed.typed_step_prefix(data, self.shape.stamps("return"))
             result = json.loads(json.dumps(data))
         if mark:
             value = mark + to_result(result, what, c.DTSS_STEP_VALUE_LEN_MAX - len(mark))

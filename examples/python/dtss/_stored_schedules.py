@@ -121,4 +121,4 @@ def run(queue: Queue, name: str) -> Job[Any]:
     task = queue.tasks.get(info.task or "")
     if task is None:
         return Job(queue, info.last_job, raw=info.arguments is None)
-    return Job(queue, info.last_job, task._raw, shape=task.shape, policy=task._policy)
+    return Job(queue, info.last_job, task._raw, shape=task.shape)

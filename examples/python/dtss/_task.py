@@ -16,7 +16,6 @@ from . import _async_tx, _inputs, _keys, _stale, _steps, _task_limits, _unique
 from ._attempt import current, log
 from ._call import RawShape, Shape
 from ._exceptions import Error, Refused, because
-from ._findings import Policy
 from ._job import Job, Jobs
 from ._options import LIMITS, Options
 from ._outbox import CELL_SHIFT
@@ -51,7 +50,6 @@ class Task(Generic[P, R]):
         self._has_merged_limits = False  # options() has added keys to earlier ones.
         self._decorator = options  # The copies that options() makes keep these options.
         self._per_call, self._announced = "", options  # which of them a copy replaces; its options with that header
-        self._policy = Policy(options.strict, options.allow)
         self._template: Tuple[Optional[str], Any] = (None, None)  # the call tag and the base_spec() of the last submit
 
     def __call__(self, *args: P.args, **kwargs: P.kwargs) -> R:
@@ -89,13 +87,12 @@ class Task(Generic[P, R]):
 
     def _submit_call(self, call: Packed, tx: Any) -> Job[R]:
         tx = self.queue._transaction(tx)
-        policy = self._policy if call.options is self._options else Policy(call.options.strict, call.options.allow)
         if tx is not None:
             return Job(self.queue, self._insert(tx, call), self._raw, False, self.shape, bool(call.options.debounce),
-                       call.options.unique and not call.options.after, policy)
+                       call.options.unique and not call.options.after)
         self._warn_if_repeated(call)
         keyed = call.options.key is not None and not call.options.unique
-        job: Job[R] = Job(self.queue, self._submit(self._spec(call))[0], self._raw, keyed, self.shape, policy=policy)
+        job: Job[R] = Job(self.queue, self._submit(self._spec(call))[0], self._raw, keyed, self.shape)
         job._debounced = bool(call.options.debounce)
         return _unique.runnable(self, call, job) if call.options.unique else job
 
@@ -196,9 +193,7 @@ class Task(Generic[P, R]):
             self._warn_if_repeated(batch[0])
             ids += self._submit(self._specs(batch, group))
         grouped = grouped and len({id >> CELL_SHIFT for id in ids if isinstance(id, int)}) <= 1
-        policy = None if self._options.computed.keys() & {"strict", "allow"} else self._policy
-        return Jobs((Job(self.queue, id, self._raw, shape=self.shape, policy=policy) for id in ids),
-                    group if grouped else None)
+        return Jobs((Job(self.queue, id, self._raw, shape=self.shape) for id in ids), group if grouped else None)
 
     def _pack_one_of_many(self, call: Any) -> Packed:
         if not isinstance(call, (tuple, list)):
@@ -277,7 +272,7 @@ class Task(Generic[P, R]):
             rate          such as "10/s": how often jobs of this task may start; or {KEY: "10/s"}
             debounce      seconds in which an equal call replaces this one; or {KEY: SECONDS}; see also debounce_max
             fair_key      the tenant, for fair sharing within the queue
-            strict        True: a warning or a changed value refuses or fails the job; see dtss_warnings(7)
+            strict        True: a warning refuses or fails the job; see dtss_warnings(7)
             allow         codes of the warnings to omit
 
         Except for retries, the backoff options, timeout, after and tx, an option can be a function of the arguments:

@@ -64,7 +64,7 @@ def test_ordinary_jobs_print_no_warning(place):
 def test_an_array_gets_an_error_with_the_remedy(memory):
     with pytest.raises(dtss.Error, match=r"ndarray is not a supported type; use its \.tolist\(\)"):
         echo_of(memory, np.ndarray).submit(np.zeros(2))
-    with pytest.raises(dtss.Failed, match=r"use its \.tolist\(\)"):
+    with pytest.raises(dtss.Error, match=r"has succeeded, but .* use its \.tolist\(\)"):
         finish(returning(memory, Any, {"a": np.zeros(2)}).submit())
 
 

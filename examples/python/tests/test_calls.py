@@ -69,7 +69,7 @@ def test_a_value_that_cannot_be_stored_fails_the_job_once(memory):
     @memory.task(retries=5, backoff=0.001)
     def task(kind):
         calls.append(kind)
-        return step() if kind == "step" else {object()} if kind == "set" else "x" * 2100000
+        return step() if kind == "step" else {iter(())} if kind == "set" else "x" * 2100000
 
     jobs = task.submit_many([("set",), ("long",), ("step",)])
     memory.work(until_idle=True)

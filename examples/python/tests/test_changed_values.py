@@ -1,37 +1,27 @@
 # SPDX-License-Identifier: MIT
-"""
-"Strict values" of dtss_failure_model(7): an ordinary job gets a stored warning, and a strict job
-the check of release 0.5. make check-values runs this on other Pythons.
-"""
+"""A value that would change is an error; see "Values" in dtss_failure_model(7). make check-values runs this too."""
 import asyncio
 import collections
 import dataclasses
-import enum
+import json
 import math
 import sqlite3
-import time
 from contextlib import closing
-from datetime import date, datetime, timedelta, timezone
+from datetime import date, datetime, timedelta
 from decimal import Decimal
 from pathlib import Path
-from typing import Any, Dict, List, Optional, Tuple, TypedDict, Union
+from typing import Any, Dict, List, Optional, Set, Tuple, TypedDict, Union
 from uuid import UUID
 
 import pytest
 
 import dtss
-from dtss._attempt import Attempt
-from dtss._native import Work
-from dtss._warnings import BITS
-from test_convert import Charge, Refund, echo_of, exact
-from test_values import Status, finish, foreign, returning
+from test_convert import Charge, Refund, echo_of
+from test_values import Status, finish, foreign, require, returning
 
-pytestmark = pytest.mark.filterwarnings("ignore::RuntimeWarning", "ignore::dtss.DtssWarning")
-VECTORS = [line.split(None, 6 if line.startswith("decide") else 4)
-           for line in (Path(__file__).parents[2] / "go/testdata/values.txt").read_text().splitlines() if line]
-CODES = {"none": "value_changed", "unknown": "ignored_field", "changed": "value_changed"}
+pytestmark = pytest.mark.filterwarnings("error::RuntimeWarning", "ignore::dtss.DtssWarning")
 ONE = Decimal(1)
-Row = TypedDict("Row", {"price": Decimal})
+ALLOW = {"allow": ["ignored_field", "value_changed"]}  # This option has no effect on values.
 OldSeat, NewSeat = collections.namedtuple("Seat", "row number"), collections.namedtuple("Seat", "number row")
 
 
@@ -39,78 +29,41 @@ def codes(job):
     return [warning.code for warning in job.info().warnings]
 
 
-def follows_the_table(submit, problem, code="value_changed"):
-    """submit(**options) returns a job. In memory there is no other worker, so a declined job fails too."""
-    jobs = [submit(), submit(allow=[code]), submit(strict=True, allow=[code])]
-    values = [finish(job) for job in jobs]
-    assert values[0] == values[1] == values[2] and [codes(job) for job in jobs] == [[code], [], []]
+def fails(job, problem):
+    """In memory there is no other worker, so a declined job fails too."""
     with pytest.raises(dtss.Failed, match=problem):
-        finish(strict := submit(strict=True))
-    assert codes(strict) == []
-    return values[0]
-
-
-def is_unaffected(submit):
-    jobs = [submit(), submit(strict=True)]
-    values = [finish(job) for job in jobs]
-    assert values[0] == values[1] and [codes(job) for job in jobs] == [[], []]
-    return values[0]
+        finish(job)
+    assert codes(job) == []
 
 
 def taking(q, annotation):
-    """Return a task whose result cannot cause a finding of its own."""
     def take(value: annotation):
         return repr(value)
-    return q.task(name=f"take{len(q.tasks)}")(take)
+    return q.task(name=f"take{len(q.tasks)}", **ALLOW)(take)
 
 
-def calls(task, *arguments):
-    return lambda **options: task.options(**options).submit(*arguments)
+def unchecked(q, annotation, value):
+    """Submit a JSON value as a program does that does not know the worker's annotation."""
+    return q.task(name=taking(q, annotation).name, remote=True, **ALLOW)(lambda value: 0).submit(value)
 
 
-def sends(q, annotation, text, **fixed):
-    name = taking(q, annotation).name
-    return lambda **options: foreign(q, name + "(value)", b'{"value":%s}' % text, **fixed, **options)
+def redefine(q, name, annotation):
+    """Deploy another version of a task."""
+    del q.tasks[name]
+    return echo_of(q, annotation, name=name)
 
 
-def redefine(q, name, annotation, **options):
-    """Deploy another version of a task, and return the old one."""
-    old = q.tasks.pop(name)
-
-    def function(value: annotation = None) -> annotation:
-        return value
-    q.task(name=name, **options)(function)
-    return old
-
-
-# ---- the vectors that Go shares ----
-
-def action(q, pydantic, kind, text, **flags):
-    """Run one attempt with these flags of an assignment."""
-    Order = pydantic.create_model("Order", amount=(int, ...), note=(str, ""))
-    Basket = pydantic.create_model("Basket", name=(str, ...), orders=(List[Order], ...), pair=(Tuple[int, int], ...))
-    task = taking(q, {"Order": Order, "Basket": Basket}[kind])
-    work = Work(1, 1, 1, task.name, b'{"value":%s}' % text.encode(), task.name + "(value)", **flags)
-    outcome = Attempt(None, task, work)._run()
-    if outcome.succeeded:
-        return " ".join(code for code, _ in outcome.warnings) or "run"
-    assert not outcome.warnings
-    return "decline" if outcome.is_declined else "fail"
-
-
-def test_every_cell_of_the_table(on_file, pydantic):
-    payloads = {"none": '{"amount":1}', "unknown": '{"amount":1,"dry_run":true}', "changed": '{"amount":"many"}'}
-    rows = [row[1:] for row in VECTORS if row[0] == "decide" and row[-1] != "-"]
-    assert len(rows) == 24
-    for finding, strict, allowed, alternative, _, expected in rows:
-        assert action(on_file, pydantic, "Order", payloads[finding], is_strict=strict == "1",
-                      allow=BITS[CODES[finding]] * int(allowed), has_alternative=alternative == "1") == expected
-
-
-@pytest.mark.parametrize("kind, finding, text", [(row[1], *row[3:]) for row in VECTORS if row[0] == "payload"])
-def test_the_finding_of_a_payload(on_file, pydantic, kind, finding, text):
-    expected = {"none": "run", "unknown": "decline", "changed": "fail"}[finding]
-    assert action(on_file, pydantic, kind, text, is_strict=True, has_alternative=True) == expected
+def replaying(q, old, value, new):
+    """Return a task whose first attempt records a step with one annotation, which the second reads with another."""
+    @q.task(name="replaying", retries=1, backoff=0.001)
+    def task():
+        @q.step(name="choose")
+        def choose() -> old if dtss.current().number == 1 else new:
+            return value
+        chosen = choose()
+        assert dtss.current().number == 2
+        return repr(chosen)
+    return task
 
 
 # ---- an unknown field ----
@@ -134,232 +87,135 @@ def new_pay(q, pydantic):
     return pay, Order
 
 
-@pytest.mark.parametrize("mode, prefix", [("--threads", ""), ("--threads", "async "), ("--processes", "")])
-def test_an_old_worker_alone_runs_an_ordinary_job_and_declines_a_strict_one(place, on_file, pydantic, mode, prefix):
+@pytest.mark.parametrize("mode, prefix", [("--threads", "async "), ("--processes", "")])
+def test_an_old_worker_declines_a_job_that_sets_a_new_field(place, on_file, pydantic, mode, prefix):
     place.write("old.py", OLD_WORKER.format(module=pydantic.__name__, prefix=prefix))
     pay, Order = new_pay(on_file, pydantic)
     order = Order(amount=1, dry_run=True)
-    ordinary, unset, strict = pay.submit(order), pay.submit(Order(amount=1)), pay.options(strict=True).submit(order)
+    jobs, unset = [pay.submit(order), pay.options(**ALLOW).submit(order)], pay.submit(Order(amount=1))
     old = place.begin("-m", "dtss", "work", "old:q", mode, "1")
-    assert [ordinary.result(30), unset.result(30)] == ["old", "old"]
-    place.until(lambda: "has no field dry_run" in place.dtss("show", str(strict.id)))
+    assert unset.result(30) == "old"
+    assert "succeeded" not in [job.state for job in jobs]
+    place.until(lambda: all("has no field dry_run" in place.dtss("show", str(job.id)) for job in jobs))
     old.terminate()
-    old.communicate(timeout=30)
-    assert finish(strict) == "new" and [codes(job) for job in (ordinary, unset, strict)] == [["ignored_field"], [], []]
-    assert "order.dry_run" in str(ordinary.info().warnings[0]) and "ignored_field" in place.dtss("ls", "--warnings")
-    assert "Order has no field dry_run" in place.dtss("logs", "--stderr", str(ordinary.id))
+    assert 'extra="ignore"' in old.communicate(timeout=30)[1]
+    assert [(finish(job), codes(job)) for job in jobs] == [("new", [])] * 2
 
 
-BUSY_WORKER = """
-    import os, time, dtss, {module} as pydantic
-    q = dtss.open("jobs.db")
-    other = q.task(name="other", remote=True)(lambda: None)
+def kinds_of_order(pydantic, **config):
+    """Return a TypedDict, a model and a dataclass with the field `amount`."""
+    kinds = [TypedDict("Order", {"amount": int}), dataclasses.make_dataclass("Order", [("amount", int)])]
+    for kind in kinds:
+        kind.__pydantic_config__ = config
 
-    @q.task(name="busy")
-    def busy():
-        while not os.path.exists("free"):
-            time.sleep(0.01)
-
-    @q.task(name="pay")
-    def pay(order: pydantic.create_model("Order", amount=(int, ...), dry_run=(bool, False))):
-        other.submit()
-        return "new"
-"""
-
-
-def test_an_ordinary_job_waits_for_a_busy_worker_and_has_not_run_before(place, on_file, pydantic):
-    place.write("old.py", OLD_WORKER.format(module=pydantic.__name__, prefix=""))
-    place.write("new.py", BUSY_WORKER.format(module=pydantic.__name__))
-    pay, Order = new_pay(on_file, pydantic)
-    busy, order = on_file.task(name="busy")(lambda: None).submit(), Order(amount=1, dry_run=True)
-    old, new = (place.begin("-m", "dtss", "work", f"{name}:q") for name in ("old", "new"))
-    place.until(lambda: busy.state == "running")
-    assert pay.submit(Order(amount=1)).result(30) == "old"
-    expires = datetime.now(timezone.utc) + timedelta(seconds=3)
-    jobs = [pay.submit(order), pay.options(expires=expires, strict=True).submit(order)]
-    place.until(lambda: "has no field dry_run" in place.dtss("show", str(jobs[0].id)))
-    place.until(lambda: time.time() > expires.timestamp())
-    Path("free").touch()
-    assert jobs[0].result(30) == "new" and codes(jobs[0]) == [] and jobs[0].info().attempts > 1
-    with pytest.raises(dtss.Failed, match="expire"):
-        jobs[1].result(30)
-    for worker in old, new:
-        worker.terminate()
-    assert "without a key" not in str(new.communicate(timeout=30))
-
-
-SAME_WORKER = """
-    import os, time, dtss, {module} as pydantic
-    q = dtss.open("jobs.db")
-
-    class Order(pydantic.BaseModel):
+    class Order(pydantic.BaseModel, **config):
         amount: int
-
-    class Tolerant(Order):
-        class Config:
-            extra = "ignore"
-
-    @q.task(name="busy")
-    def busy():
-        while not os.path.exists("free"):
-            time.sleep(0.01)
-
-    @q.task(name="pay")
-    def pay(order: Order):
-        return order.amount
-
-    @q.task(name="tolerate")
-    def tolerate(order: Tolerant):
-        return order.amount
-"""
+    return [*kinds, Order]
 
 
-def test_a_job_that_expires_does_not_wait_for_a_busy_worker(place, on_file, pydantic):
-    place.write("same.py", SAME_WORKER.format(module=pydantic.__name__))
-    pay, Order = new_pay(on_file, pydantic)
-    busy, order = on_file.task(name="busy")(lambda: None).submit(), Order(amount=7, dry_run=True)
-    workers = [place.begin("-m", "dtss", "work", "same:q") for _ in range(2)]
-    place.until(lambda: busy.state == "running")
-    for expires in 15, datetime.now(timezone.utc) + timedelta(seconds=15):
-        job = pay.options(expires=expires).submit(order)
-        assert job.result(30) == 7 and codes(job) == ["ignored_field"] and job.info().attempts == 1
-
-    @on_file.task(name="tolerate")
-    def tolerate(order: Order):
-        pass
-
-    waiting = pay.submit(order)
-    place.until(lambda: "has no field dry_run" in place.dtss("show", str(waiting.id)))
-    for job in pay.options(allow=["ignored_field"]).submit(order), tolerate.submit(order):
-        assert job.result(30) == 7 and codes(job) == [] and job.info().attempts == 1
-    assert waiting.state != "succeeded"
-    Path("free").touch()
-    assert waiting.result(30) == 7
-    for worker in workers:
-        worker.terminate()
-    log = "".join(str(worker.communicate(timeout=30)) for worker in workers)
-    assert 'extra="ignore"' in log and 'allow=["ignored_field"]' in log
+def test_every_type_with_fields_declines_an_unknown_one(memory, pydantic):
+    for kind in kinds_of_order(pydantic):
+        fails(unchecked(memory, List[kind], [{"amount": 1, "dry_run": True}]), "Order has no field dry_run")
 
 
-@pytest.mark.parametrize("old, new, fields", [({"cents": (int, 0)}, {"amount": (int, 0)}, {"cents": 5}),
-                                              ({"cur": (str, "EUR")}, {"currency": (str, "USD")}, {})])
-def test_a_renamed_field(memory, pydantic, old, new, fields):
+def test_a_type_can_say_that_it_ignores_unknown_fields(memory, pydantic):
+    for kind in kinds_of_order(pydantic, extra="ignore"):
+        job = unchecked(memory, kind, {"amount": 7, "dry_run": True})
+        assert "7" in finish(job) and codes(job) == []
+
+
+def test_a_typed_dict_inside_a_model_declines_an_unknown_key(memory, pydantic):
+    Order = pydantic.create_model("Order", row=(require("typing_extensions").TypedDict("Row", {"amount": int}), ...))
+    fails(unchecked(memory, Order, {"row": {"amount": 1, "dry_run": True}}), "Row has no field dry_run")
+
+
+def test_a_key_that_the_submitters_own_typed_dict_lacks_is_refused(memory):
+    take = taking(memory, TypedDict("Order", {"amount": int}))
+    with pytest.raises(dtss.Error, match="argument value: Order has no field dry_run"):
+        take.submit({"amount": 1, "dry_run": True})
+    assert finish(take.submit({"amount": returning(memory, int, 1).submit()})) == "{'amount': 1}"
+
+
+@pytest.mark.parametrize("old, new, fields", [
+    ({"cents": (int, 0)}, {"amount": (int, 0)}, {"cents": 5}), ({"cur": (str, "EUR")}, {"currency": (str, "USD")}, {}),
+    ({"b": (int, 0), "a": (int, 0)}, {"a": (int, 0)}, {"b": 2})])
+def test_a_renamed_or_removed_field(memory, pydantic, old, new, fields):
     Old, New = pydantic.create_model("Old", **old), pydantic.create_model("New", **new)
     echo, problem = echo_of(memory, Old), f"New has no field {next(iter(old))}"
-    finish(ordinary := echo.submit(Old(**fields)))
-    finish(strict := echo.options(strict=True).submit(Old(**fields)))
+    finish(first := echo.submit(Old(**fields)))
     redefine(memory, echo.name, New)
-    for argument in Old(**fields), ordinary:
-        jobs = calls(echo, argument)
-        assert follows_the_table(lambda **options: memory.job(jobs(**options).id), problem, "ignored_field") == New()
-    assert ordinary.result_as(New) == memory.job(ordinary.id).result() == New()
-    for read in lambda: strict.result_as(New), memory.job(strict.id).result:
+    fails(echo.submit(Old(**fields)), problem)
+    fails(echo.submit(first), problem)
+    fails(replaying(memory, Old, Old(**fields), New).submit(), problem)
+    for read in lambda: memory.job(first.id).result_as(New), memory.job(first.id).result:
         with pytest.raises(dtss.Error, match=problem):
             read()
 
 
-def test_a_result_with_a_removed_field_never_stops_a_job(memory, pydantic):
-    Old = pydantic.create_model("Old", a=(int, 0), b=(int, 0))
-    finish(first := echo_of(memory, Old, strict=True).submit(Old(b=2)))
-    redefine(memory, "echo0", New := pydantic.create_model("New", a=(int, 0)))
-    jobs = [calls(taking(memory, New), first)(strict=strict) for strict in (False, True)]
-    assert [finish(job) for job in jobs] == ["New(a=0)"] * 2 and list(map(codes, jobs)) == [["ignored_field"], []]
-    assert memory.job(first.id).result() == first.result_as(New) == New()
-
-
-def replaying(q, old, value, new):
-    """Return a task whose first attempt records a step with one annotation, which the second reads with another."""
-    @q.task(name="replaying", retries=1, backoff=0.001)
-    def task():
-        @q.step(name="choose")
-        def choose() -> old if dtss.current().number == 1 else new:
-            return value
-        chosen = choose()
-        assert dtss.current().number == 2
-        return repr(chosen)
-    return task
-
-
-def test_a_step_with_a_renamed_field(memory, pydantic):
-    Old, New = pydantic.create_model("Old", cents=(int, 0)), pydantic.create_model("New", amount=(int, 0))
-    follows_the_table(calls(replaying(memory, Old, Old(cents=5), New)), "New has no field cents", "ignored_field")
-
-
-def test_a_strict_job_records_the_order_of_a_named_tuple(memory):
-    first = calls(returning(memory, OldSeat, OldSeat(3, 17)))(strict=True)
-    assert finish(first).row == first.result_as(OldSeat).row == 3
-    assert is_unaffected(calls(taking(memory, OldSeat), first)) == "Seat(row=3, number=17)"
-    with pytest.raises(dtss.Error, match="Seat have been reordered"):
-        first.result_as(NewSeat)
-    redefine(memory, "produce0", NewSeat)
-    book = calls(taking(memory, NewSeat), first)
-    follows_the_table(book, "Seat have been reordered", "ignored_field")
-    del memory.tasks["produce0"]
-    follows_the_table(book, "Seat have been reordered", "ignored_field")
-    with pytest.raises(dtss.Failed, match="Seat have been reordered"):
-        finish(calls(replaying(memory, OldSeat, OldSeat(3, 17), NewSeat))(strict=True))
-
-
-def test_a_typed_dict_with_an_unknown_key(memory):
-    take = taking(memory, Row)
-    submitter = memory.task(name=take.name, remote=True)(lambda value: 0)
-    follows_the_table(calls(submitter, {"price": "1", "more": 1}), "Row has no field more", "ignored_field")
+@pytest.mark.parametrize("New", [NewSeat, collections.namedtuple("Seat", "place row")])
+def test_a_named_tuple_never_has_swapped_values(memory, New):
+    first, untyped = (returning(memory, annotation, OldSeat(3, 17)).submit() for annotation in (OldSeat, Any))
+    problem, echo = "the fields of Seat have been", echo_of(memory, OldSeat)
+    assert finish(first).row == 3
+    for job in first, untyped:
+        assert finish(taking(memory, OldSeat).submit(job)) == "Seat(row=3, number=17)"
+        with pytest.raises(dtss.Error, match=problem):
+            job.result_as(New)
+    for name in "produce0", echo.name:
+        redefine(memory, name, New)
+    fails(echo.submit(OldSeat(3, 17)), problem)
+    fails(taking(memory, New).submit(first), problem)
+    fails(taking(memory, New).submit(untyped), problem)
+    fails(replaying(memory, OldSeat, OldSeat(3, 17), New).submit(), problem)
+    with pytest.raises(dtss.Error, match=problem):
+        memory.job(first.id).result()
 
 
 # ---- a changed argument ----
 
-@pytest.mark.parametrize("annotation, text, problem", [
-    (Decimal, b'"19,99"', "does not match"), (Status, b'"other"', "not a value of"), (UUID, b'"7"', "does not match"),
-    (Refund, b"7", "does not match"), (timedelta, b"900", "seconds or nano"),
-    (List[timedelta], b"[900]", "seconds or nano")])
-def test_json_of_another_program_that_does_not_match(on_file, annotation, text, problem):
-    follows_the_table(sends(on_file, annotation, text), f"argument value.*{problem}")
+@pytest.mark.parametrize("annotation, value, problem", [
+    (Decimal, "19,99", "not a decimal number"), (Status, "other", "not a value of"), (UUID, "7", "does not match"),
+    (Refund, 7, "does not match"), (timedelta, 900, "seconds or nano"), (List[timedelta], [900], "seconds or nano"),
+    (datetime, "2027-01-05", "RFC 3339"), (Tuple[int], [1, 2], "expected 1 items")])
+def test_json_of_another_program_that_does_not_match(memory, annotation, value, problem):
+    fails(unchecked(memory, annotation, value), f"argument value.*{problem}")
 
 
-@pytest.mark.parametrize("text, problem", [(b"{}", "argument value does not match"),
-                                           (b'{"data":"/w=="}', "Model.data: expected Base64 of UTF-8"),
-                                           (b'{"data":"","waits":[30]}', "30 could be seconds or nanoseconds")])
-def test_json_of_go_that_a_model_cannot_read(on_file, pydantic, text, problem):
-    Model = pydantic.create_model("Model", data=(bytes, ...), waits=(List[timedelta], []))
-    follows_the_table(sends(on_file, Model, text, headers={"dtss-nil": "empty"}), problem)
+def test_a_job_that_has_failed_for_its_argument_runs_with_corrected_code(memory):
+    fails(job := unchecked(memory, Decimal, "19,99"), "argument value does not match")
+    redefine(memory, "take0", str)
+    assert finish(job.retry()) == "19,99"
 
 
-@pytest.mark.parametrize("annotation, text", [(int, b'"2"'), (Tuple[int], b"[1,2.5]"), (Path, b"5"),
-                                              (Decimal, b'"19.99"'), (Union[Decimal, str], b'"007"')])
-def test_json_that_no_release_has_refused(on_file, annotation, text):
-    is_unaffected(sends(on_file, annotation, text))
+@pytest.mark.parametrize("annotation", [None, Any])
+def test_a_converted_argument_for_a_parameter_without_a_type(memory, annotation):
+    name = (taking(memory, annotation) if annotation else memory.task(name="twice")(lambda value: value * 2)).name
+    fails(echo_of(memory, Decimal, name=name, remote=True).submit(Decimal("19.99")), "needs a parameter of that name")
 
 
-def test_a_converted_argument_for_a_parameter_without_an_annotation(on_file):
-    on_file.task(name="twice")(lambda value: value * 2)
-    with closing(dtss.open(on_file.path)) as other:
-        submit = calls(echo_of(other, Decimal, name="twice", remote=True), Decimal("19.99"))
-        assert follows_the_table(lambda **options: on_file.job(submit(**options).id),
-                                 "needs a parameter of that name") == "19.9919.99"
-
-
-def test_an_argument_that_changes_at_its_submission(any_store, pydantic):
+def test_an_argument_or_a_step_that_would_change_is_refused(memory, pydantic, Order):
     class Open(pydantic.BaseModel, extra="allow"):
         pass
 
-    for annotation, value in (Open, Open(id=UUID(int=1))), (Any, [Path("a")]):
-        seen = []
+    class MultiDict(dict):
+        def items(self): return [(key, values[-1]) for key, values in super().items()]
 
-        @any_store.task(name=f"take{len(any_store.tasks)}", unique=True)
-        def take(value: annotation):
-            seen.append(dtss.current().headers)
+    for annotation, value in [(Open, Open(id=UUID(int=1))), (Any, [Path("a")]), (dict, {"mean": math.nan}),
+                              (Any, MultiDict(a=[1, 2])), (Order, Order(cost=5)), (Order, Order(secret="x"))]:
+        with pytest.raises(dtss.Error, match="argument value .* would change.*annotate the exact type"):
+            taking(memory, annotation).submit(value)
+        step = memory.step(returning(memory, annotation, value).function)
+        job = memory.task(name=f"stepping{len(memory.tasks)}", retries=3)(lambda: repr(step())).submit()
+        fails(job, "the result of step .* cannot be converted")
+        assert job.info().attempts == 1
 
-        allowed = take.options(strict=True, allow=["value_changed"], unique=False).submit(value)
-        job = take.submit(value)
-        assert take.options(allow=["value_changed"]).submit(value).id == job.id
-        assert job.info().payload == allowed.info().payload
-        finish(job)
-        assert [codes(job), codes(allowed), seen] == [["value_changed"], [], [{}, {}]]
-        with pytest.raises(dtss.Error, match="argument value .* would change"):
-            take.options(strict=True).submit(value)
-        step = any_store.step(returning(any_store, annotation, value).function)
-        stepping = any_store.task(name=f"stepping{len(any_store.tasks)}")(lambda: repr(step()))
-        follows_the_table(calls(stepping), "the result of step .* would change")
+
+def test_a_path_that_0_9_has_changed_at_its_submission_needs_an_annotation(on_file):
+    taking(on_file, Any)
+    job = foreign(on_file, "take0(value)", b'{"value":"a"}', headers={"dtss-converted": "", "dtss-changed": "value"})
+    fails(job, "argument value cannot be restored")
+    redefine(on_file, "take0", Path)
+    assert finish(job.retry()) == Path("a")
 
 
 # ---- a changed result ----
@@ -369,121 +225,128 @@ def Order(pydantic):
     class Order(pydantic.BaseModel):
         cost: int = pydantic.Field(0, exclude=True)
         secret: Optional[pydantic.SecretStr] = None
-        _note = pydantic.PrivateAttr(0)
+        meta: Dict[str, Any] = {}
     return Order
 
 
-@pytest.mark.parametrize("name", ["cost", "secret"])
-def test_a_result_that_loses_a_field(memory, pydantic, Order, name):
-    order = Order(**{name: 5 if name == "cost" else "x"})
-    for annotation, value in (Order, order), (Any, order), (Dict[str, List[Order]], {"a": [order]}):
-        produce = returning(memory, annotation, value)
-        follows_the_table(calls(produce), f"the result of .*{name} would change")
-        take = taking(memory, Order if annotation is Any else annotation)
-        follows_the_table(calls(take, produce.submit()), "has lost a part")
+@pytest.mark.parametrize("field, value", [("cost", 5), ("secret", "hunter2"), ("meta", {"id": UUID(int=1)})])
+def test_a_result_that_loses_a_field_fails_only_its_readers(memory, Order, field, value):
+    order, problem = Order(**{field: value}), f"cannot be restored: its field {field}.* would change"
+    for annotation in Order, Any:
+        first = returning(memory, annotation, order).options(strict=True).submit()
+        fails(taking(memory, Order).submit(first), f"argument value: .*{problem}")
+        assert first.state == "succeeded" and codes(first) == []
+        for read in first.result, lambda: first.result_as(Order):
+            with pytest.raises(dtss.Error, match=f"has succeeded, but .*{problem}"):
+                read()
+        stored = memory.job(first.id, raw=True).result()
+        assert b"hunter2" not in stored and b'"secret":' in stored
+        with pytest.raises(ValueError):
+            json.loads(stored)
 
 
-def test_a_result_with_a_special_float_or_a_path_and_no_annotation(memory):
-    for value in math.nan, {"file": Path("a")}:
-        follows_the_table(calls(returning(memory, Any, value)), "would change to a string")
-    assert is_unaffected(calls(taking(memory, Path), returning(memory, Any, Path("a")).submit())) == repr(Path("a"))
+def test_a_result_without_json_fails_its_job_only_if_work_is_left_undone(memory):
+    with pytest.raises(dtss.Error, match="has succeeded, but .* object is not a supported type"):
+        finish(returning(memory, Any, [object()]).submit())
+    fails(returning(memory, Any, [map(print, "ab")]).submit(), "map is not a supported type")
 
 
-def test_a_result_of_an_ambiguous_union_fails_its_strict_producer(memory):
-    produce = returning(memory, Union[Charge, Refund], Refund(ONE))
-    ordinary, strict = produce.submit(), produce.options(strict=True).submit()
-    with pytest.raises(dtss.Failed, match="would change"):
-        finish(strict)
-    assert ordinary.state == "succeeded" and codes(ordinary) == ["value_changed"]
+def test_a_model_that_loses_nothing_needs_only_the_annotation_of_its_reader(memory, Order):
+    first = returning(memory, Any, order := Order(meta={"a": "1"})).submit()
+    assert finish(taking(memory, Order).submit(first)) == repr(order)
 
 
-def test_a_string_that_may_be_another_member_of_a_union(memory):
-    kind, value = List[Union[Decimal, str]], ["007", ONE]
-    assert is_unaffected(calls(produce := returning(memory, kind, value))) == value
-    assert is_unaffected(calls(taking(memory, kind), produce.submit())) == repr(value)
-    first = calls(returning(memory, Any, ["7", ONE]))(strict=True)
-    assert follows_the_table(calls(taking(memory, kind), first), "several members") == repr([Decimal(7), ONE])
-    with pytest.raises(dtss.Error, match="several members"):
-        first.result_as(kind)
+@pytest.mark.parametrize("value, kind", [
+    (Decimal("19.99"), Decimal), (math.inf, float), ({"file": Path("a")}, Dict[str, Path]), ({7: 1}, Dict[int, int]),
+    ([date(2027, 1, 5)], List[date]), ({1}, Set[int])])
+def test_a_result_without_an_annotation_needs_one_at_its_reader(memory, value, kind):
+    first = memory.task(name="first")(lambda: value).submit()
+    twice = memory.task(name="twice")(lambda price: price * 2).submit(first)
+    fails(twice, "argument price cannot be restored.*annotate the parameter")
+    for other in dict, list, Dict[str, Any], str, Dict[str, str], List[str]:
+        fails(taking(memory, other).submit(first), "argument value")
+    assert finish(taking(memory, kind).submit(first)) == repr(value) and first.result_as(kind) == value
+    with pytest.raises(dtss.Error, match="annotate the return type"):
+        first.result()
 
 
-def test_an_untyped_result_for_a_parameter_without_an_annotation(memory):
-    produce, twice = returning(memory, Any, Decimal("19.99")), memory.task(name="twice")(lambda price: price * 2)
-    assert is_unaffected(calls(produce)) == "19.99"
-    assert follows_the_table(calls(twice, produce.submit()), "price .* needs a type annotation") == "19.9919.99"
-    assert is_unaffected(calls(taking(memory, Decimal), produce.submit())) == "Decimal('19.99')"
+def test_a_retry_works_once_the_producer_has_its_annotation(memory):
+    first = memory.task(name="first")(lambda: Decimal("19.99")).submit()
+    fails(twice := memory.task(name="twice")(lambda price: str(price * 2)).submit(first), "cannot be restored")
+    redefine(memory, "first", Decimal)
+    assert finish(twice.retry()) == "39.98"
 
 
-def test_a_subclass_fails_only_the_strict_reader_that_loses_its_fields(memory, pydantic):
-    Base = pydantic.create_model("Base", a=(int, 0))
-    Sub = pydantic.create_model("Sub", __base__=Base, b=(int, 0))
-    for value in Sub(), Sub(b=1):
-        produce = returning(memory, Base, value)
-        ordinary, strict = produce.submit(), produce.options(strict=True).submit()
-        for first in ordinary, strict:
-            assert is_unaffected(calls(taking(memory, Sub), first)) == repr(value)
-            follows_the_table(calls(taking(memory, Base), first), "Base has no field b")
-        assert type(ordinary.result()) is Base and [codes(ordinary), codes(strict)] == [["value_changed"], []]
-        with pytest.raises(dtss.Error, match="Base has no field b"):
-            strict.result()
+def test_a_reader_that_does_not_know_the_task_must_name_the_type(memory):
+    finish(first := returning(memory, Decimal, ONE).submit())
+    memory.tasks.clear()
+    with pytest.raises(dtss.Error, match="does not know its task"):
+        memory.job(first.id).result()
+    fails(taking(memory, Any).submit(first), "argument value cannot be restored")
+    assert memory.job(first.id).result_as(Decimal) == ONE
+
+
+def test_a_chain_whose_annotations_conflict_is_refused(memory):
+    first = returning(memory, Decimal, ONE).submit()
+    with pytest.raises(dtss.Error, match="argument value is the result of produce0, which returns Decimal, not str"):
+        taking(memory, str).submit(first)
+    fails(taking(memory, List[str]).submit([first]), "Decimal becomes str")
+
+
+def test_a_result_is_not_read_as_another_class(memory):
+    Special = dataclasses.make_dataclass("Special", [], bases=(Refund,))
+    for annotation, value in [(Union[Charge, Refund], Refund(ONE)), (Refund, Special(ONE)), (Refund, {"amount": ONE}),
+                              (Refund, Refund("1"))]:
+        first = returning(memory, annotation, value).submit()
+        fails(taking(memory, annotation).submit(first), "several members|would change")
+        with pytest.raises(dtss.Error, match="several members|would change"):
+            first.result()
+        assert first.state == "succeeded"
 
 
 def test_a_remote_result_that_does_not_match(on_file):
     with closing(dtss.open(on_file.path)) as other:
         other.task(name="go")(lambda value: "soon")
-        go = echo_of(on_file, datetime, name="go", remote=True)
-        ordinary, strict = go.submit(None), go.options(strict=True).submit(None)
+        first = echo_of(on_file, datetime, name="go", remote=True).submit(None)
         other.work(until_idle=True)
-    follows_the_table(calls(taking(on_file, Any), ordinary), "argument value: go: the result does not match")
-    assert ordinary.result() == "soon"
+    fails(taking(on_file, Any).submit(first), "argument value: go: the result does not match")
 
     async def wait():
-        return await strict
+        return await first
 
-    for read in strict.result, on_file.job(strict.id).result, lambda: asyncio.run(wait()):
+    for read in first.result, on_file.job(first.id).result, lambda: asyncio.run(wait()):
         with pytest.raises(dtss.Error, match="the result does not match"):
             read()
-    assert follows_the_table(calls(on_file.task(name="reader")(lambda: ordinary.result())), "does not match") == "soon"
 
 
-def test_result_as_of_a_strict_job_does_not_guess(memory, pydantic):
-    Model, produce = pydantic.create_model("Model", wait=(timedelta, ...)), returning(memory, dict, {"wait": 30})
-    finish(job := produce.options(strict=True).submit())
+def test_result_as_does_not_guess(memory, pydantic):
+    finish(job := returning(memory, dict, {"wait": 30}).submit())
     with pytest.raises(dtss.Error, match="seconds or nanoseconds"):
-        job.result_as(Model)
+        job.result_as(pydantic.create_model("Model", wait=(timedelta, ...)))
 
 
-# ---- values that are converted without loss ----
+def test_a_secret_that_0_9_has_masked_fails_its_readers(memory, Order):
+    @memory.task(name="produce", raw=True)
+    def produce(payload):
+        dtss.current().warn("value_changed", "result")
+        return b'{"secret":"**********","meta":{}}\t \t'
 
-def test_lossless_values_and_private_attributes(memory, Order):
-    order, Invoice = Order(), dataclasses.make_dataclass("Invoice", [("total", Decimal)])
-    order._note = 5
-    for annotation, value in [(Order, order), (List[Order], [order]), (float, math.inf), (Path, Path("a")),
-                              (str, Path("a")), (List[str], (Path("a"),)), (List[int], (1,)), (Any, Status.PAID)]:
-        produce, take = returning(memory, annotation, value), taking(memory, annotation)
-        step = memory.step(produce.function)
-        stepping = memory.task(name=f"stepping{len(memory.tasks)}")(lambda: repr(step()))
-        for submit in calls(take, value), calls(produce), calls(take, produce.submit()), calls(stepping):
-            is_unaffected(submit)
-    for annotation, value in (Invoice, Invoice("1")), (Any, {1: date(2027, 1, 5)}), (Any, (1, 2)), (Any, order):
-        is_unaffected(calls(returning(memory, annotation, value)))
-    is_unaffected(calls(memory.task(name="progress")(lambda: dtss.progress(-1))))
+    finish(stored := produce.submit(b""))
+    redefine(memory, "produce", Order)
+    first = memory.job(stored.id)
+    fails(taking(memory, Order).submit(first), "has lost a part")
+    for read in first.result, lambda: first.result_as(Order):
+        with pytest.raises(dtss.Error, match="has lost a part"):
+            read()
 
 
 def test_an_unset_field_with_an_alias_that_is_only_written(memory, pydantic):
     Model = pydantic.create_model("Model", b=(int, pydantic.Field(0, serialization_alias="B")))
-    produce, take = returning(memory, Model, Model()), taking(memory, Model)
-    for submit in calls(take, Model()), calls(produce), calls(take, produce.submit()):
-        is_unaffected(submit)
+    first, take = returning(memory, Model, Model()).submit(), taking(memory, Model)
+    assert [finish(take.submit(Model())), finish(take.submit(first)), repr(first.result())] == ["Model(b=0)"] * 3
 
 
-def test_a_string_enum_for_a_parameter_with_another_enum(memory):
-    first = returning(memory, Status, Status.PAID).submit()
-    follows_the_table(calls(taking(memory, enum.Enum("Other", {"PAID": "paid"}, type=str)), first), "expected Other")
-    assert exact(finish(first)) == exact(Status.PAID)
-
-
-# ---- Queue(strict=True), Attempt.warn() and dtss_inline ----
+# ---- Queue(strict=True) and Attempt.warn() ----
 
 def test_a_strict_queue_covers_every_way_to_submit(place):
     with closing(dtss.open("jobs.db", strict=True)) as q, closing(sqlite3.connect("shop.db")) as db:
@@ -504,16 +367,6 @@ def test_a_strict_queue_covers_every_way_to_submit(place):
             assert '"strict":true' in place.dtss(*shown, "--json").replace(" ", "")
     with pytest.raises(ValueError, match="strict='yes'"):
         dtss.open(strict="yes")
-
-
-def test_a_strict_queue_refuses_to_read_a_changed_result(on_file, pydantic, Order):
-    order = Order(secret="x")
-    finish(job := returning(on_file, Order, order).submit())
-    with closing(dtss.open(on_file.path, strict=True)) as q:
-        produce = returning(q, Order, order)
-        with pytest.raises(dtss.Error, match="has lost a part"):
-            q.job(job.id).result()
-        assert type(finish(produce.options(strict=False).submit())) is Order
 
 
 @pytest.mark.parametrize("mode", ["--threads", "--processes"])
@@ -537,13 +390,3 @@ def test_a_handler_stores_a_warning(place, on_file, mode):
     assert [codes(job), codes(allowed)] == [["ignored_field"], []]
     with pytest.raises(dtss.Failed, match="ValueError: warn.'typo'.: expected"):
         wrong.result(30)
-
-
-def test_a_failed_job_keeps_its_error_beside_the_warning(on_file):
-    @on_file.task(name="bill")
-    def bill(price: Decimal):
-        return price.quantize(ONE)
-
-    with pytest.raises(dtss.Failed, match="no attribute 'quantize'"):
-        finish(job := foreign(on_file, "bill(price)", b'{"price":"19,99"}'))
-    assert codes(job) == ["value_changed"]

@@ -11,8 +11,8 @@ import subprocess
 from datetime import date, datetime, time, timedelta, timezone
 from decimal import Decimal
 from pathlib import Path, PurePath
-from typing import (Any, Dict, FrozenSet, List, Literal, NamedTuple, NewType, Optional, Sequence, Set, Tuple, TypedDict,
-                    Union)
+from typing import (Any, Dict, FrozenSet, Iterable, List, Literal, NamedTuple, NewType, Optional, Sequence, Set, Tuple,
+                    TypedDict, Union)
 from uuid import UUID
 
 import pytest
@@ -140,7 +140,6 @@ def test_random_values_pass_through_typed_go_handlers(place, on_file):
         assert exact(job.result_as(annotation, 60)) == exact(value)
 
 
-@pytest.mark.filterwarnings("ignore:.*equivalent value")
 def test_a_call_that_0_3_accepts_is_stored_and_passed_as_before(on_file):
     """Release 0.3 accepted the values that are equal after json.dumps() and json.loads(), whatever the annotation."""
     r, seen, sent = random.Random(SEED), {}, []
@@ -217,15 +216,15 @@ def test_a_value_that_cannot_be_converted_fails_at_submit(memory, annotation, va
     assert not memory.jobs()
 
 
-def test_a_result_without_a_matching_annotation_is_plain_json(memory, caplog):
-    jobs = memory.task(name="pair")(lambda: (ID, 2)).submit_many([(), ()])
+def test_a_result_without_a_matching_annotation_needs_a_reader_that_names_its_types(memory):
+    job = memory.task(name="pair")(lambda: (ID, 2)).submit()
     memory.work(until_idle=True)
-    with pytest.warns(RuntimeWarning, match="the result becomes an equivalent value"):
-        assert jobs.results() == [[str(ID), 2]] * 2
-    assert jobs[1].result_as(Any) == [str(ID), 2] and jobs[0].result_as(Tuple[UUID, int]) == (ID, 2)
-    assert caplog.text.count("the result of pair is stored as plain JSON") == 1
-    with pytest.raises(dtss.Error, match="the result of job 1 does not match"):
-        jobs[0].result_as(UUID)
+    assert job.state == "succeeded" and job.result_as(Tuple[UUID, int]) == (ID, 2)
+    with pytest.raises(dtss.Error, match="annotate the return type, or use result_as"):
+        job.result()
+    for kind in UUID, Any, list:
+        with pytest.raises(dtss.Error, match="the result of job 1 does not match"):
+            job.result_as(kind)
 
 
 def test_converted_results_as_arguments(memory):
@@ -256,9 +255,9 @@ ONE = Decimal("1.10")
     (List[Refund], [Refund(ONE)], Union[List[Charge], List[Refund]], [Refund(ONE)]),
     (Union[Charge, Refund], Charge(ONE), Union[Refund, Charge], Charge(ONE)),
     (Dict[str, Decimal], {"a": ONE}, dict, {"a": ONE}), (Dict[str, Decimal], {"a": ONE}, Dict[str, Any], {"a": ONE}),
-    (Dict[UUID, int], {ID: 1}, dict, {ID: 1}), (Dict[int, int], {1: 1}, Dict[str, int], {"1": 1}),
-    (Tuple[Decimal, None], (ONE, None), list, [ONE, None]), (Refund, Refund(ONE), dict, {"amount": ONE}),
-    (Tuple[str, Decimal], ("1", ONE), List[Union[Decimal, str]], ["1", ONE]), (Decimal, ONE, str, "1.10"),
+    (Dict[UUID, int], {ID: 1}, dict, {ID: 1}), (Set[UUID], {ID}, Iterable[UUID], {ID}),
+    (Tuple[Decimal, None], (ONE, None), list, [ONE, None]), (Any, (1, "a"), Tuple[int, str], (1, "a")),
+    (Tuple[str, Decimal], ("1", ONE), List[Union[Decimal, str]], ["1", ONE]), (Decimal, ONE, "Undefined", ONE),
     (Any, ONE, Optional[Decimal], ONE), (dict, {"a": ONE}, Dict[str, Decimal], {"a": ONE})])
 def test_chained_results_keep_their_types(memory, returns, value, takes, expected):
     def produce() -> returns:
@@ -281,7 +280,8 @@ def test_chained_random_values_are_unchanged(memory):
 
 @pytest.mark.parametrize("returns, takes, problem", [
     (Any, Union[Charge, Refund], "several members"), (Union[Charge, Refund], Union[Charge, Refund], "several members"),
-    (Union[Charge, Refund], Any, "several members"), (Refund, Charge, "expected Charge, not Refund")])
+    (Union[Charge, Refund], Any, "annotate the parameter"),
+    (Refund, Optional[Charge], "expected Charge, not Refund")])
 def test_chained_results_never_become_another_class(memory, returns, takes, problem):
     def produce() -> returns:
         return Refund(ONE)
@@ -300,9 +300,9 @@ def test_annotations_apply_to_results_of_remote_tasks(on_file):
     other.work(until_idle=True)
     other.close()
     jobs = [echo_of(on_file, takes, seen).submit(first)
-            for takes in (Refund, Optional[Refund], Any, dict, "Undefined")]
+            for takes in (Refund, Optional[Refund], Any, "Undefined")]
     on_file.work(until_idle=True)
-    assert [seen[job.id] for job in jobs] == [Refund(ONE)] * 3 + [{"amount": ONE}, Refund(ONE)]
+    assert [seen[job.id] for job in jobs] == [Refund(ONE)] * 4
     assert first.result() == on_file.job(first.id).result() == Refund(ONE)
 
 

@@ -51,7 +51,7 @@ def test_values_go_through_json(q):
     assert double.submit(prices, Decimal("1.50")).result() == Decimal("3.00") and prices == [1]
     with pytest.raises(dtss.Error):
         double.submit([object()], Decimal(1))
-    with pytest.raises(dtss.Failed, match="not a JSON value"):
+    with pytest.raises(dtss.Error, match="has succeeded, but .* not a JSON value"):
         q.task(name="opaque")(lambda: object()).submit().result()
 
 

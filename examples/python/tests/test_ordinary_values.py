@@ -5,7 +5,6 @@ import dataclasses
 import inspect
 import json
 import math
-from datetime import datetime, timedelta, tzinfo
 from decimal import Decimal
 from pathlib import Path, PurePosixPath
 from typing import Any, Dict, List, Optional, Sequence, Set, Union
@@ -46,7 +45,8 @@ def test_special_floats_and_paths_arrive_unchanged(memory, quiet, annotation, va
 @pytest.mark.parametrize("annotation, value, expected", [
     (str, Path("a"), "a"), (dict, collections.Counter("a"), {"a": 1}), (str, Status.PAID, "paid"),
     (Dict[str, List[Decimal]], collections.defaultdict(list, a=[Decimal(1)]), {"a": [Decimal(1)]}),
-    (Sequence[int], (1, 2), [1, 2]), (Set[str], {Status.PAID}, {"paid"})])
+    (Sequence[int], (1, 2), [1, 2]), (Set[str], {Status.PAID}, {"paid"}), (Any, Status.PAID, "paid"),
+    (Any, collections.OrderedDict(a=1), {"a": 1}), (Union[str, Path], Path("a"), "a")])
 def test_a_value_becomes_the_annotated_type_without_a_warning(memory, quiet, annotation, value, expected):
     assert exact(arrivals(memory, annotation, value)) == exact([expected] * 4)
 
@@ -57,18 +57,8 @@ def test_a_value_becomes_the_annotated_type_without_a_warning(memory, quiet, ann
 def test_a_returned_tuple_becomes_a_list_without_a_warning(memory, quiet, annotation, value, expected):
     first = returning(memory, annotation, value).submit()
     assert finish(memory.task(name="untyped")(lambda got: repr(got)).submit(first)) == repr(expected)
-    assert exact(first.result()) == exact(expected)
-
-
-@pytest.mark.parametrize("value, field, change", [
-    ((1, {"total": Decimal(1)}), "its field total", "Decimal becomes str"),
-    ({"by_year": {2027: 1}}, "its field by_year", "int becomes str"),
-    ({"pair": (1, 2), "at": collections.namedtuple("Point", "x")(1)}, "its field at", "Point becomes list")])
-def test_a_changed_result_is_logged_once_with_its_field_and_types(memory, caplog, value, field, change):
-    with pytest.warns(RuntimeWarning, match="the worker's log names the part"):
-        finish(returning(memory, Any, value).submit())
-    [message] = caplog.messages
-    assert field in message and change in message
+    del memory.tasks[first.info().name]
+    assert exact(first.result()) == exact(memory.job(first.id).result()) == exact(expected)
 
 
 def test_a_model_with_a_decimal_causes_no_warning(memory, quiet, pydantic):
@@ -101,17 +91,3 @@ def test_a_remote_task_returns_infinity_but_gets_no_such_default(on_file, quiet)
     other.work(until_idle=True)
     other.close()
     assert job.result() == math.inf and "Infinity" not in json.dumps(job.info().headers)
-
-
-def test_a_warning_names_the_field_and_the_types(memory):
-    class Zone(tzinfo):
-        def utcoffset(self, when): return when and timedelta(hours=1)
-        def dst(self, when): return None
-        def __str__(self): return "Europe/Berlin"
-
-    with pytest.warns(RuntimeWarning, match="in its field order.status: Status becomes str"):
-        echo_of(memory, Dict[str, Any]).submit({"order": {"status": Status.PAID}})
-    with pytest.warns(RuntimeWarning, match="the time zone Europe/Berlin becomes an offset"):
-        echo_of(memory, datetime).submit(datetime(2027, 1, 5, tzinfo=Zone()))
-    with pytest.warns(RuntimeWarning, match="PosixPath becomes str"):
-        assert finish(memory.task(name="untyped")(lambda path: path).submit(Path("a"))) == "a"

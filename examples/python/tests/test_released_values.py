@@ -1,14 +1,14 @@
 # SPDX-License-Identifier: MIT
-"""Calls of releases 0.4 and 0.5 keep working. Tests without "warns" or "0_5" in their name pass on 0.4."""
+"""The keys and marks of releases 0.4 and 0.5 keep working."""
 import dataclasses
-import enum
 import hashlib
 import sqlite3
 import threading
 from contextlib import closing
-from datetime import date, datetime, timedelta
+from datetime import date
 from decimal import Decimal
-from typing import Any, Dict, FrozenSet, List, NamedTuple, Optional, Tuple, TypedDict, Union
+from typing import Any, FrozenSet, List, NamedTuple, Optional, Tuple, Union
+from zlib import crc32
 
 import pytest
 
@@ -16,7 +16,7 @@ import dtss
 from test_convert import Charge, Refund, echo_of, exact
 from test_values import Status, finish, foreign, returning
 
-pytestmark = pytest.mark.filterwarnings("ignore::RuntimeWarning")
+pytestmark = pytest.mark.filterwarnings("error::RuntimeWarning")
 DAY = date(2027, 1, 5)
 
 
@@ -52,18 +52,6 @@ def submit(how, task, value):
         db.commit()
         assert job.id
     return job
-
-
-@pytest.mark.parametrize("annotation", [None, dict])
-def test_an_untyped_result_arrives_as_json(memory, annotation):
-    first = (returning(memory, annotation, {"day": DAY}) if annotation else
-             memory.task(name="first")(lambda: {"day": DAY})).submit()
-    assert finish(memory.task(name="show")(lambda row: repr(row)).submit(first)) == "{'day': '2027-01-05'}"
-
-
-def test_an_untyped_result_warns(memory, caplog):
-    finish(memory.task(name="show")(lambda row: row).submit(memory.task(name="first")(lambda: DAY).submit()))
-    assert "show: argument row is a result that no annotation restores" in caplog.text
 
 
 @pytest.mark.parametrize("how", ["submit", "many", "tx"])
@@ -124,46 +112,12 @@ def test_a_key_matches_the_bytes_of_a_model_and_a_skipped_enum_default(on_file, 
     assert on_file.task(name="pay", key="e")(lambda status=Status.PAID, last=0: 0).submit(last=1).id == old.id
 
 
-def test_a_result_with_an_excluded_field_succeeds(memory, Cached):
-    for annotation, expected in (Cached, Cached(id=1)), (Any, {"id": 1}):
-        first = returning(memory, annotation, Cached(id=1, cost=5)).submit()
-        assert finish(echo_of(memory, Cached).submit(first)) == Cached(id=1)
-        assert first.result() == expected
-
-
 def test_a_model_with_a_private_cache_is_passed_without_it(memory, Cached):
     loop = []
     loop.append(loop)
     for cache in {"a": 1}, threading.Lock(), loop:
         assert finish(echo_of(memory, List[Cached]).submit([cached(Cached, cache)]))[0]._cache is None
         assert finish(returning(memory, Cached, cached(Cached, cache)).submit()).id == 1
-
-
-def test_a_lost_field_warns(memory, Cached, caplog, recwarn):
-    echo, step = echo_of(memory, Cached), memory.step(returning(memory, Cached, cached(Cached, 5)).function)
-    finish(echo.submit(Cached(id=1)))
-    assert not recwarn and not caplog.records
-    with pytest.warns(RuntimeWarning, match="argument value loses the value of its field _cache"):
-        echo.submit(cached(Cached, 5))
-    with pytest.warns(RuntimeWarning, match="step produce: the result loses the value of its field _cache"):
-        assert finish(memory.task(name="stepping")(lambda: step().id).submit()) == 1
-    with pytest.warns(RuntimeWarning, match="the result .* loses a part"):
-        finish(returning(memory, Cached, Cached(id=1, cost=5)).submit())
-    finish(returning(memory, Cached, cached(Cached, 5)).submit())
-    assert "its field cost would change" in caplog.text and "loses the value of its field _cache" in caplog.text
-
-
-Row = TypedDict("Row", {"price": Decimal})
-
-
-@pytest.mark.parametrize("annotation, value", [
-    (datetime, "2027-01-05"), (Decimal, "cheap"),
-    (timedelta, 900), (List[timedelta], [900]), (Status, "other"), (Row, {"price": "1", "more": 1}), (Refund, 7)])
-def test_a_queued_json_value_arrives_unchanged(memory, annotation, value):
-    seen, job = {}, memory.task(name="echo0", remote=True)(lambda value: 0).submit(value)  # This sets no header.
-    echo_of(memory, annotation, seen)
-    finish(job)
-    assert exact(seen[job.id]) == exact(value)
 
 
 @pytest.mark.parametrize("payload, headers", [(b'{"value": 100}', {}), (b'{"value":100}', {"dtss-nil": "empty"}),
@@ -173,55 +127,20 @@ def test_an_integer_of_another_program_becomes_a_decimal_as_in_0_5(on_file, payl
     assert exact(finish(foreign(on_file, "echo0(value)", payload, headers=headers))) == exact(Decimal(100))
 
 
-def test_a_remote_result_that_does_not_match_stays_json(on_file):
-    with closing(dtss.open(on_file.path)) as other:
-        other.task(name="go")(lambda value: "soon")
-        first = echo_of(on_file, datetime, name="go", remote=True).submit(None)
-        other.work(until_idle=True)
-    assert first.result() == finish(echo_of(on_file, datetime).submit(first)) == "soon"
-
-
-def test_a_queued_job_runs_after_a_field_of_its_model_is_removed(memory, pydantic, Order):
-    echo = echo_of(memory, Order)
-    finish(done := echo.submit(Order(id=1, currency="USD")))
-    jobs = [done, echo.submit(done), echo.submit(Order(id=1, currency="USD"))]
-    memory.tasks.clear()
-    echo_of(memory, New := pydantic.create_model("New", id=(int, ...), region=(str, "eu")))
-    assert [finish(memory.job(job.id)) for job in jobs] == [New(id=1)] * 3
-
-
-def test_a_subclass_is_read_as_its_base(memory, pydantic):
-    Base = pydantic.create_model("Base", a=(int, 0))
-    first = returning(memory, Base, pydantic.create_model("Sub", __base__=Base, b=(int, 0))(a=1, b=2)).submit()
-    assert finish(echo_of(memory, Base).submit(first)) == first.result() == Base(a=1)
-
-
 def test_a_result_that_matches_several_members_of_a_union(memory):
     first = returning(memory, Union[Charge, Refund], Refund(Decimal(1))).submit()
     assert finish(echo_of(memory, Refund).submit(first)) == Refund(Decimal(1))
-    assert first.result_as(Union[Refund, Charge]) == Refund(Decimal(1))
-    last = echo_of(memory, Union[str, Decimal]).submit(returning(memory, Any, Decimal(1)).submit())
-    assert finish(last) == Decimal(1)
+    with pytest.raises(dtss.Error, match="several members"):
+        first.result_as(Union[Refund, Charge])
 
 
-def test_result_as_leaves_a_small_duration_to_pydantic(memory, pydantic):
-    finish(job := returning(memory, Dict[str, int], {"wait": 30}).submit())
-    assert job.result_as(pydantic.create_model("Model", wait=(timedelta, ...))).wait == timedelta(seconds=30)
-
-
-@pytest.mark.parametrize("takes", ["Undefined", enum.Enum("Other", {"PAID": "paid"}, type=str)])
-def test_a_string_enum_reaches_a_parameter_that_does_not_name_it(memory, takes):
-    assert finish(echo_of(memory, takes).submit(returning(memory, Status, Status.PAID).submit())) == "paid"
-
-
-def test_a_string_enum_reaches_a_remote_function_without_annotations(on_file):
-    job = echo_of(on_file, Status, remote=True).submit(Status.PAID)
-    on_file.task(name="echo0")(lambda value: value)
-    assert finish(job) == "paid"
+def test_a_string_enum_reaches_a_parameter_whose_annotation_is_undefined(memory):
+    assert finish(echo_of(memory, "Undefined").submit(returning(memory, Status, Status.PAID).submit())) == "paid"
 
 
 Seat = NamedTuple("Seat", [("row", int), ("number", int)])
-STAMP = b"\n" + b" \t" * 24 + b"\r"
+BITS = crc32(b"number,row") << 16 | crc32(b"row,number") >> 16
+STAMP = f"\n{BITS:048b}\r".replace("0", " ").replace("1", "\t").encode()
 
 
 @pytest.mark.parametrize("annotation, stored, expected", [
@@ -235,9 +154,9 @@ def test_the_marks_of_0_5_are_read(on_file, annotation, stored, expected):
     assert job.result() == job.result_as(annotation) == finish(echo_of(on_file, annotation).submit(job)) == expected
 
 
-def test_results_have_only_the_marks_of_0_4(memory):
+def test_results_have_only_the_marks_of_0_5(memory):
     Wide = dataclasses.make_dataclass("Wide", [("more", int)], bases=(Refund,))
-    for annotation, value, stored in [(Seat, Seat(3, 17), b"[3,17] \t"), (Any, (1,), b"[1] \t"),
+    for annotation, value, stored in [(Seat, Seat(3, 17), b"[3,17]" + STAMP + b" \t"), (Any, (1,), b"[1]"),
                                       (Any, DAY, b'"2027-01-05"\t \t'),
                                       (Refund, Wide(Decimal(1), 2), b'{"amount":"1","more":2}\t \t')]:
         job = returning(memory, annotation, value).submit()

@@ -80,15 +80,14 @@ def test_a_job_with_a_transaction_runs_only_after_its_commit(dtss_inline):
     assert seen == [0, "!"] and job.result() == {"total": [0]} and seen == [0, "!"]
 
 
-@pytest.mark.filterwarnings("ignore::RuntimeWarning")
-def test_changed_values_warn_or_fail_as_in_production(dtss_inline):
+def test_changed_values_and_stored_warnings_act_as_in_production(dtss_inline):
     other = dtss.open("never.db")
     ratio = other.task(name="ratio")(lambda: float("nan"))
     raw = other.task(name="raw", raw=True)(lambda payload: dtss.current().warn("ignored_field", "dry_run"))
-    with pytest.warns(dtss.DtssWarning, match="value_changed"):
-        assert ratio.submit().result() == "NaN"
-    assert not ratio.options(strict=True, allow=["value_changed"]).submit().info().warnings
-    assert "would change" in ratio.options(strict=True).submit().info().error
+    job = ratio.submit()
+    assert job.state == "succeeded" and not job.info().warnings
+    with pytest.raises(dtss.Error, match="annotate the return type"):
+        job.result()
     assert [warning.code for warning in raw.submit(b"").info().warnings] == ["ignored_field"]
     assert raw.options(strict=True).submit(b"").info().reason == "strict"
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""Jobs from any client get the same value, a warning or an error. make check-values runs this on other Pythons."""
+"""Jobs from any client get an equal value or an error. make check-values runs this on other Pythons."""
 import collections
 import dataclasses
 import enum
@@ -92,14 +92,15 @@ def test_patches_that_clear_different_fields_are_different_jobs(on_file, pydanti
     assert [(getattr(each, "model_dump", None) or each.dict)(exclude_unset=True) for each in got] == calls
 
 
-def test_a_renamed_unset_field_warns(on_file, pydantic, caplog):
+def test_a_renamed_unset_field_is_an_error(on_file, pydantic):
     Old, New = pydantic.create_model("Old", cur=(str, "EUR")), pydantic.create_model("New", currency=(str, "USD"))
     job = echo_of(on_file, Old).submit(Old())
     finish(job)
-    assert job.result_as(New) == New() and "New has no field cur" in caplog.text
+    with pytest.raises(dtss.Error, match="New has no field cur"):
+        job.result_as(New)
 
 
-def test_jobs_survive_the_removal_of_a_field(on_file, pydantic):
+def test_jobs_survive_the_removal_of_a_field_that_is_unset_or_ignored(on_file, pydantic):
     class Ignoring(pydantic.BaseModel):
         a: int
         if pydantic.VERSION.startswith("1."):
@@ -110,9 +111,9 @@ def test_jobs_survive_the_removal_of_a_field(on_file, pydantic):
     Old, New = pydantic.create_model("Old", a=(int, 0), b=(int, 0)), pydantic.create_model("New", a=(int, 0))
     old = dtss.open(on_file.path)
     first, second = echo_of(old, Old), echo_of(old, Old)
-    finish(done := first.submit(Old(a=1, b=2)))
-    jobs = [done, first.submit(done), first.submit(Old(a=1)), second.submit(Old(a=1, b=2)),
-            foreign(old, "echo0(value)", b'{"value":{"a":1,"b":0}}', headers={"dtss-converted": "value"})]
+    finish(done := second.submit(Old(a=1, b=2)))
+    jobs = [done, second.submit(done), first.submit(Old(a=1)), second.submit(Old(a=1, b=2)),
+            foreign(old, "echo1(value)", b'{"value":{"a":1,"b":0}}', headers={"dtss-converted": "value"})]
     old.close()
     echo_of(on_file, New), echo_of(on_file, Ignoring)
     assert [finish(on_file.job(job.id)).a for job in jobs] == [1] * 5
@@ -124,11 +125,12 @@ def test_a_subclass_keeps_its_fields_for_a_reader_that_has_them(memory, pydantic
     for value in Sub(), Sub(b=1):
         first = returning(memory, Base, value).submit()
         assert finish(echo_of(memory, Sub).submit(first)) == value
-        with pytest.warns(RuntimeWarning, match="loses a part"):
-            assert type(first.result()) is Base
+        for read in first.result, lambda: finish(echo_of(memory, Base).submit(first)):
+            with pytest.raises(dtss.Error, match="Base has no field b"):
+                read()
 
 
-def test_models_and_dataclasses_read_the_json_of_go(on_file, pydantic, caplog):
+def test_models_and_dataclasses_read_the_json_of_go(on_file, pydantic):
     fields = {"waits": List[timedelta], "data": Optional[bytes], "tags": List[str], "none": Optional[List[str]]}
     for kind in (pydantic.create_model("Model", **{name: (hint, ...) for name, hint in fields.items()}),
                  dataclasses.make_dataclass("Record", fields.items())):
@@ -137,9 +139,8 @@ def test_models_and_dataclasses_read_the_json_of_go(on_file, pydantic, caplog):
         assert finish(job) == kind(waits=[-timedelta(0, 5, 1), timedelta(2)], data=b"abcd", tags=[], none=None)
         assert (b"YWJjZA==" if kind.__name__ == "Record" else rb"\u0061bcd") in on_file.job(job.id, raw=True).result()
     for value, problem in ({"data": "/w=="}, "Model.data: expected Base64"), ({"waits": [30]}, "30 could be seconds"):
-        on_file.tasks["echo0"].shape._warned.clear()
-        assert finish(foreign(on_file, "echo0(value)", json.dumps({"value": value}).encode())) == value
-        assert problem in caplog.text
+        with pytest.raises(dtss.Failed, match=problem):
+            finish(foreign(on_file, "echo0(value)", json.dumps({"value": value}).encode()))
 
 
 def test_a_typed_step_runs_once(memory):
@@ -170,66 +171,28 @@ def test_looking_up_a_ref_respects_the_submit_timeout(on_file, monkeypatch):
         on_file.job("row-" + "0" * 32).state
 
 
-@pytest.mark.parametrize("name", ["cost", "secret"])
-def test_a_lossy_model_is_rejected_as_an_argument_and_warns_as_a_result(memory, pydantic, caplog, name):
-    class Order(pydantic.BaseModel):
-        cost: int = pydantic.Field(0, exclude=True)
-        secret: Optional[pydantic.SecretStr] = None
-
-    order, echo = Order(), echo_of(memory, Order)
-    setattr(order, name, pydantic.SecretStr("x") if name == "secret" else 5)
-    with pytest.raises(dtss.Error, match=f"argument value .* field {name} would change"):
-        echo.submit(order)
-    assert type(finish(echo.submit(returning(memory, Order, order).submit()))) is Order
-    assert f"field {name} would change" in caplog.text
-
-
 def test_a_string_never_becomes_another_member_of_a_union(memory):
     code, seen = Union[Decimal, str], {}
     echo = echo_of(memory, List[code], seen)
     for annotation in List[code], Any:
         chained = echo.submit(returning(memory, annotation, ["007", Decimal(1)]).submit())
-        memory.work(until_idle=True)
-        assert exact(seen.pop(chained.id)) == exact(["007", Decimal(1)])
+        with pytest.raises(dtss.Failed, match="several members"):
+            finish(chained)
     job = echo.submit(["007", returning(memory, str, "007").submit(), returning(memory, Decimal, Decimal(1)).submit()])
     memory.work(until_idle=True)
     assert seen == {job.id: ["007", "007", Decimal(1)]}
 
 
-@pytest.mark.filterwarnings("ignore:.*equivalent value")
-def test_a_result_that_only_changes_types_arrives_with_a_warning(memory, pydantic, caplog):
-    Invoice, one = dataclasses.make_dataclass("Invoice", [("total", Decimal)]), Decimal(1)
-    Meta = pydantic.create_model("Meta", m=(Dict[str, Any], ...))
-    for annotation, value, expected in [
-            (Any, one, "1"), (dict, {"a": one}, {"a": "1"}), (Any, {1: 1}, {"1": 1}),
-            (Invoice, Invoice("1"), Invoice(one)),
-            (Node, {"price": one, "item": 1}, Node(one, 1)),
-            (Meta, Meta(m={"a": UUID(int=1)}), Meta(m={"a": str(UUID(int=1))}))]:
-        first = returning(memory, annotation, value).submit()
-        assert finish(echo_of(memory, annotation).submit(first)) == expected
-        with pytest.warns(RuntimeWarning, match="the result becomes") as caught:
-            assert first.result() == expected
-        assert caught[0].filename == __file__
-    assert exact(finish(returning(memory, Invoice, Invoice(1)).submit())) == exact(Invoice(one))
-    assert "becomes an equivalent value" in caplog.text
-
-
 @pytest.mark.parametrize("annotation, text, expected", [
     (Decimal, b'"19.99"', Decimal("19.99")), (Decimal, b"12345678901234567.10", Decimal("12345678901234567.10")),
     (Union[Decimal, str], b'"007"', "007"), (Optional[Status], b'"paid"', Status.PAID), (Set[int], b"[1]", {1}),
-    (Dict[int, Any], b'{"1":[1.5]}', {1: [1.5]}), (Tuple[int], b"[1,2.5]", [1, 2.5]), ("Undefined", b"1.5", 1.5)])
+    (Dict[int, Any], b'{"1":[1.5]}', {1: [1.5]}), (int, b"2.5", 2.5), ("Undefined", b"1.5", 1.5)])
 def test_annotations_apply_to_jobs_of_other_programs(on_file, annotation, text, expected):
     seen = {}
     echo_of(on_file, annotation, seen)
     job = foreign(on_file, "echo0(value)", b'{"value": %s}\r\n' % text)
     finish(job)
     assert exact(seen[job.id]) == exact(expected)
-
-
-def test_a_wrong_value_of_another_program_names_the_parameter(on_file, caplog):
-    echo_of(on_file, Decimal)
-    assert finish(foreign(on_file, "echo0(value)", b'{"value":"cheap"}')) == "cheap"
-    assert "argument value does not match" in caplog.text
 
 
 @pytest.mark.parametrize("default, extra", [(0, "forbid"), (..., "ignore")])
@@ -311,12 +274,6 @@ def test_a_validator_can_accept_the_old_name_of_a_field(on_file, pydantic):
     assert finish(foreign(on_file, "echo0(value)", b'{"value":{"cents":500}}')).amount == 500
 
 
-def test_a_missing_field_warns(on_file, pydantic, caplog):
-    echo_of(on_file, pydantic.create_model("Price", cents=(int, ...)))
-    assert finish(foreign(on_file, "echo0(value)", b'{"value":{}}')) == {}
-    assert "argument value does not match" in caplog.text
-
-
 def test_sets_in_a_model_have_a_stable_order(memory, pydantic):
     Model = pydantic.create_model("Model", ids=(Dict[str, FrozenSet[int]], ...))
     keyed = echo_of(memory, Model, key="k")
@@ -333,16 +290,6 @@ def test_a_string_enum_stays_an_enum(memory):
         return status
 
     assert finish(pay.submit(Status.PAID, last=1)) is Status.PAID and exact(seen) == exact([Status.PAID] * 6)
-
-
-def test_an_equivalent_value_warns_the_caller(memory):
-    for annotation, value in (Any, Status.PAID), (Any, collections.Counter("a")), (List[int], (1,)):
-        with pytest.warns(RuntimeWarning, match="argument value becomes an equivalent value"):
-            echo_of(memory, annotation).submit(value)
-    job = returning(memory, Any, {1: 2}).submit()
-    memory.work(until_idle=True)
-    with pytest.warns(RuntimeWarning, match="the result becomes an equivalent value"):
-        assert job.result() == {"1": 2}
 
 
 @dataclasses.dataclass
@@ -407,11 +354,6 @@ def test_a_queued_argument_that_would_be_misread_fails(on_file):
     echo_of(on_file, float)
     with pytest.raises(dtss.Failed, match="type float, not str"):
         finish(job)
-
-
-def test_a_queued_duration_that_may_be_seconds_warns(on_file, caplog):
-    echo_of(on_file, timedelta)
-    assert finish(foreign(on_file, "echo0(value)", b'{"value":900}')) == 900 and "seconds or nano" in caplog.text
 
 
 def test_a_queued_argument_that_moves_to_kwargs_warns(on_file, caplog):

@@ -63,7 +63,7 @@ def test_what_is_not_json_is_refused_by_name():
     q.close()
 
 
-def test_a_result_that_is_not_json_is_a_failure():
+def test_a_result_that_is_not_json_or_too_large_is_an_error():
     q = dtss.open()
 
     @q.task(name="t")
@@ -72,7 +72,7 @@ def test_a_result_that_is_not_json_is_a_failure():
 
     jobs = task.submit("set"), task.submit("long")
     q.work(until_idle=True)
-    with pytest.raises(dtss.Failed, match="the result of t is not a JSON value.*object is not a supported type"):
+    with pytest.raises(dtss.Error, match="the result of t is not a JSON value.*object is not a supported type"):
         jobs[0].result()
     with pytest.raises(dtss.Failed, match="2100002 bytes; the limit is 2097152"):
         jobs[1].result()
