@@ -32,7 +32,8 @@ from typing import Any, Iterator, NamedTuple
 from harness import BUILD, Scheduler, Site, until
 from values import FAMILIES, LANGUAGES, PYTHON_AND_GO, Description, Family, is_equal
 
-PROGRAMS = {"python": [sys.executable, "-B", Path(__file__).resolve().with_name("peer.py")], "go": [f"{BUILD}/interop-go"],
+PROGRAMS = {"python": [sys.executable, "-B", Path(__file__).resolve().with_name("peer.py")],
+            "go": [f"{BUILD}/interop-go"],
             "typescript": ["node", f"{BUILD}/typescript/tests/clients/interop/peer.js"]}
 Response = dict[str, Any]
 

@@ -183,7 +183,7 @@ def characters(description: Description) -> str:
 
 
 def numbers_of(description: Description) -> set[Fraction | str]:
-    """Return what a number stands for. JSON has the shortest digits of a float, so those count beside its exact value."""
+    """Return what a number stands for. A float also stands for its shortest digits, which are its JSON."""
     tag, digits = description
     if tag == "int":
         return {Fraction(digits)}
