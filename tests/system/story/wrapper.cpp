@@ -160,14 +160,14 @@ static void call(dtss::node &jobs, dtss::attempt &a)
 	};
 	auto nothing = [] { return ""; };
 
-	if (what == "log")
-		a.step("repeated", nothing);
+	if (what == "log") /* An attempt has no log, so it records a second step. */
+		a.step("first", nothing);
 	if (what == "record")
 		a.step("step", pass_gate);
 	else
 		pass_gate();
 	if (what == "recall" || what == "log")
-		a.step("repeated", nothing);
+		a.step("second", nothing);
 	if (what == "progress")
 		a.progress(1, 2);
 	if (what == "input")

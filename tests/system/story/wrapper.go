@@ -136,15 +136,13 @@ func call(ctx context.Context, a *dtss.Attempt) (_ []byte, err error) {
 		_, err = dtss.Step(ctx, "step", passGate)
 		return nil, err
 	}
-	if what == "log" {
-		_, err = dtss.Step(ctx, "repeated", nothing)
-		check(err)
-	}
 	_, err = passGate()
 	check(err)
 	switch what {
-	case "recall", "log":
-		_, err = dtss.Step(ctx, "repeated", nothing)
+	case "recall":
+		_, err = dtss.Step(ctx, "step", nothing)
+	case "log":
+		panic("the worker appends this to the task's stderr")
 	case "progress":
 		err = a.Progress(1, 2, "")
 	case "input":

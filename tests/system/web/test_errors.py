@@ -21,7 +21,7 @@ def note(text):
     with open("notes", "a") as notes:
         print(text, file=notes)
 
-@q.step
+@q.step(key=lambda doc: "the document")
 def fetch(doc):
     note("fetched " + doc)
 
