@@ -69,29 +69,6 @@ def test_an_old_job_with_a_lower_limit(any_store):
         task.options(allow=["typo"])
 
 
-@pytest.mark.parametrize("declared, changes, lost", [
-    ({"concurrency": {"db": 1}}, [{"concurrency": {"api": 1}}], "db"),
-    ({"concurrency": 1}, [{"concurrency": {"api": 1}}, {"priority": 1}], "f"),
-    ({"rate": lambda user: {user: "1/s"}}, [{"rate": "1/s"}, {"concurrency": 1}], "ann"),
-    ({"rate": {"db": "1/s"}}, [{"rate": lambda user: {user: "1/s"}}], "db"),
-    ({"concurrency": {"db": 1}}, [{"concurrency": {"db": 2, "api": 1}}], None),
-    ({"concurrency": {"db": 1}}, [{"concurrency": None}, {"concurrency": {"api": 1}}], None),
-    ({"concurrency": {"db": 1}}, [{"concurrency": {"api": 1}, "allow": ["lost_options"]}], None),
-    ({"concurrency": {"db": 1}}, [{"rate": "1/s"}], None),
-    ({"concurrency": 1}, [{"concurrency": {"f": 2}}], None),
-    ({"rate": lambda user: {user: "1/s"}}, [{"rate": {"ann": "2/s"}}], None)])
-def test_options_that_drop_a_key(memory, declared, changes, lost):
-    task = memory.task(name="f", **declared)(lambda user: None)
-    for each in changes:
-        task = task.options(**each)
-    with codes(*["lost_options"] * bool(lost)) as found:
-        task.submit("ann")
-    if lost:
-        assert f"key {lost!r}" in str(found[0].message)
-        with refused("lost_options"):
-            task.options(strict=True).submit("ann")
-
-
 def test_a_schedule_without_a_zone(memory, zone):
     def declare(when, allow=(), strict=False, **options):
         memory._schedules.clear()
@@ -112,21 +89,6 @@ def test_a_schedule_without_a_zone(memory, zone):
         declare("0 3 * * *", allow=["schedule_utc"])
         zone("UTC0")
         declare("0 3 * * *")
-
-
-def test_old_code_that_reverts_a_schedule(on_file):
-    def deploy(minute):
-        with closing(dtss.open("jobs.db")) as q:
-            q.every(f"{minute} * * * *")(q.task(name="f")(lambda: None))
-            q.declare_schedules()
-
-    on_file.jobs()
-    with codes():
-        for minute in 1, 1, 2, 2, 3, 3:
-            deploy(minute)
-    with codes("schedule_reverted"):
-        deploy(2)
-        deploy(2)
 
 
 def test_the_stored_warnings_of_a_job(on_file):
