@@ -231,14 +231,15 @@ START_TEST(outbox_rows_have_the_rights_of_a_submitter)
 	       "");
 	yields(SQL "umask 077; dtss token create dtss:outbox --role submitter --queue app >app && "
 		   "dtss --token-file app ls --columns id && dtss token revoke dtss:outbox",
-	       "2\n");
+	       "2\n3\n4\n");
 	ck_assert_int_eq(dtssd_stop(&server, SIGTERM), 0);
 	yields(SQL "row ', \"queue\": \"other\"' && row", ""); /* These are read during the start. */
 	dtssd_again(&server, NULL);
 	yields(SQL "settle; sql 'SELECT task_id, substr(error, 1, 47) FROM dtss_outbox ORDER BY id'",
 	       "1 None\n2 None\nNone permission denied: \"dtss:outbox\" may not run ta\nNone owner: expected none, because a row cannot choo\n"
-	       "None permission denied: \"dtss:outbox\" may not use th\n3 None\n");
-	yields("dtss ls --jsonl | grep -c '\"owner\": *\"dtss:outbox\"'", "2\n");
+	       "None permission denied: \"dtss:outbox\" may not use th\n6 None\n");
+	yields("dtss ls --jsonl | grep -c '\"owner\": *\"dtss:outbox\"'", "5\n");
+	yields("dtss ls --state failed --columns queue | xargs", "default default dtss:outbox\n");
 }
 END_TEST
 
