@@ -210,6 +210,10 @@
 	X(SIM_PROBE_KEY_USED_AGAIN, "a dropped idempotency key was used again")                                        \
 	X(SIM_PROBE_UNIQUE_KNOWN, "a unique task was submitted again while it was unfinished")                         \
 	X(SIM_PROBE_UNIQUE_BYPASSED, "a unique task that no worker could run was bypassed")                            \
+	X(SIM_PROBE_UNIQUE_OVERTOOK, "a unique task for now overtook one that starts later")                           \
+	X(SIM_PROBE_UNIQUE_OUTLASTS, "a unique task followed one that can expire")                                     \
+	X(SIM_PROBE_SUBMITTER_CANCELLED, "the submission of a cancelled attempt was refused")                          \
+	X(SIM_PROBE_SUBMITTER_SUPERSEDED, "the submission of a superseded attempt was refused")                        \
 	X(SIM_PROBE_UNIQUE_RETRIED, "the retry of a unique task took its key again")                                   \
 	X(SIM_PROBE_ONCE_KNOWN, "an already executed request was repeated")                                            \
 	X(SIM_PROBE_RECEIPT, "a submit got a receipt")                                                                 \

@@ -248,17 +248,20 @@ static void judge_record(struct sim *s, const struct dtss_record *r, int first)
 /* S24: the tasks that were unfinished before and after a batch were counted when it accepted a client's new job. */
 static void judge_backlog_settle(struct sim *s)
 {
-	uint64_t bytes = 0, accepted = 0;
+	uint64_t bytes = 0, accepted = 0, follow_up = 0;
 
 	for (uint64_t id = s->judge.id_base + 1; id <= s->judge.last_id; id = judge_next(&s->judge, id)) {
 		struct judge_task *t = judge_task(s, id);
 
 		bytes += t->is_in_backlog && t->state < DTSS_TASK_SUCCEEDED ? t->bytes : 0;
-		accepted = !t->is_in_backlog && t->name[0] == 'j' && !t->retry_of ? id : accepted;
+		if (!t->is_in_backlog && t->name[0] == 'j' && !t->retry_of)
+			*(client_has_submitter(s, t->job) ? &follow_up : &accepted) = id;
 		t->is_in_backlog = t->spec_seen;
 	}
 	if (accepted && bytes >= s->tasks_bytes_max)
 		sim_violate(s, "S24", "a task was accepted beyond tasks_bytes_max", accepted, bytes);
+	if (follow_up && bytes >= s->tasks_bytes_max && bytes - s->tasks_bytes_max >= s->tasks_bytes_max / 4)
+		sim_violate(s, "S24", "the task of an attempt was accepted beyond its allowance", follow_up, bytes);
 }
 
 void judge_batch(struct sim *s, uint32_t scheduler, const struct dtss_batch *b)

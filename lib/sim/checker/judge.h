@@ -216,9 +216,10 @@ struct judge_task {
 	uint64_t reign, ended_batch;   /* under which leader it was submitted, and in which batch it ended */
 	uint64_t live_seq;             /* the event that made its attempt leased, or stopping */
 	uint64_t retry_of, successor;
-	uint64_t retry_asked_at;          /* the newest task when its retry was first requested */
-	int64_t slot_ns;                  /* for which its schedule made it; 0: none, or by hand */
-	const char *slot_worker;          /* with slot_ns: the worker that it is for; "": any */
+	uint64_t overtaken_by;   /* the newest task with its unique key that was created to start before it, or 0 */
+	uint64_t retry_asked_at; /* the newest task when its retry was first requested */
+	int64_t slot_ns;         /* for which its schedule made it; 0: none, or by hand */
+	const char *slot_worker; /* with slot_ns: the worker that it is for; "": any */
 	uint64_t said_successor, culprit; /* by its record */
 	uint8_t culprit_changed, said_heard;
 	uint32_t team;             /* its group, by the first job in it; 0: none */

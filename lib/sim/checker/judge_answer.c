@@ -137,14 +137,16 @@ static void replied_submit(struct sim *s, const struct sim_call *call, const str
 
 		if (!t || t->state == DTSS_TASK_NEW)
 			sim_violate(s, "S1", "a task was acknowledged before it was stored", id, job[i].number);
-		else if (t->asked_hash != job[i].hash[v] &&
-			 !(job[i].redeployed && a->u.submit.known[i] && t->asked_hash == job[i].hash[!v]))
+		else if (t->asked_hash != job[i].hash[v] && !((job[i].redeployed || job[i].hurried) &&
+							      a->u.submit.known[i] && t->asked_hash == job[i].hash[!v]))
 			sim_violate(s, "S2", "a submit was acknowledged with the ID of a different task", id, t->job);
 		else if (a->u.submit.known[i] && !job[i].keyed)
 			sim_violate(s, "S2", "a task without an idempotency key was reported as a duplicate", id,
 				    job[i].number);
 		else if (!a->u.submit.known[i] && id <= asked->last_id && !client_asks_once(call, job))
 			sim_violate(s, "S2", "an existing task was reported as new", id, job[i].number);
+		else if (a->u.submit.known[i] && job[i].hurried && v == CLIENT_OTHER)
+			judge_key_merged(s, id, judge_now(s, call->scheduler).wall_ns);
 		else if (a->u.submit.known[i] && t->unique)
 			SOMETIMES(s, SIM_PROBE_UNIQUE_KNOWN);
 		else if (a->u.submit.known[i])
@@ -412,6 +414,8 @@ void judge_replied(struct sim *s, uint32_t scheduler, const struct sim_call *cal
 	}
 	if (judge_bulk_replied(s, scheduler, call, a, asked_task(s, call)))
 		return;
+	if (call->ask == ASK_SUBMIT)
+		judge_submitter_replied(s, &s->clients[call->client].jobs[call->index], a);
 	if (call->ask <= ASK_INVALID && a->result == 0)
 		replied_submit(s, call, a, asked);
 	else if (call->ask <= ASK_INVALID)

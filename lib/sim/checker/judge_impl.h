@@ -316,6 +316,15 @@ void judge_key_lead(struct sim *s);
 void judge_key_record(struct sim *s, const struct dtss_key_record *r, uint32_t flags);
 void judge_key_settle(struct sim *s); /* the batch is over */
 void judge_key_rest(struct sim *s, uint64_t now_ns);
+/* S2: a unique submission for now and without a deadline has been merged into this task. */
+void judge_key_merged(struct sim *s, uint64_t id, int64_t wall_ns);
+/* Returns 1 if the task that has overtaken t is unfinished, or has finished after this time. */
+int judge_key_overtaken(struct sim *s, const struct judge_task *t, int64_t since_wall);
+
+/* --- worker/judge_submitter.c --- */
+/* Returns 1 if the stored state already requires the scheduler to refuse this submitter. */
+int judge_submitter_is_stopped(struct sim *s, const struct dtss_submitter *submitter);
+void judge_submitter_replied(struct sim *s, const struct sim_job *job, const struct dtss_answer *a); /* to ASK_SUBMIT */
 
 /* --- judge_once.c --- */
 void judge_once_record(struct sim *s, const struct dtss_once_record *r, uint32_t flags);

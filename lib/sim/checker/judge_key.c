@@ -3,6 +3,7 @@
 
 /* S2: a key is one task, while it lives and for key_ttl after, or until there are more than keys_max; the oldest goes
  * first. The key of a unique task ends with that task. */
+#define KEY_LATE_NS (INT64_C(11) * 1000000000) /* A unique submission may start ten seconds late. */
 
 static struct judge_key *key_find(struct sim *s, const char *queue, const char *key, uint64_t task)
 {
@@ -81,18 +82,46 @@ static int key_waits_differently(const struct judge_task *old, const struct judg
 static void key_not_merged(struct sim *s, uint64_t id)
 {
 	const struct judge_task *t = judge_task(s, id);
+	struct judge_task *old;
 	int follows = 0;
 
 	for (const struct judge_key *k = s->judge.keys; k < s->judge.keys + s->judge.key_count; k++) {
 		if (!k->task || judge_task(s, k->task)->job != t->job)
 			continue;
-		if (t->singleton && key_waits_differently(judge_task(s, k->task), t))
+		old = judge_task(s, k->task);
+		if (!t->singleton && old->not_before_ns && !t->not_before_ns && t->asked_hash != old->asked_hash) {
+			SOMETIMES(s, SIM_PROBE_UNIQUE_OVERTOOK);
+			old->overtaken_by = id;
+		} else if (t->singleton && old->deadline_ms && !t->deadline_ms) {
+			SOMETIMES(s, SIM_PROBE_UNIQUE_OUTLASTS);
 			follows = 1;
-		else
+		} else if (t->singleton && key_waits_differently(old, t)) {
+			follows = 1;
+		} else {
 			key_bypassed(s, k->task, id);
+		}
 	}
 	if (t->job && t->singleton && !follows)
 		sim_violate(s, "S2", "a unique task became a singleton without a reason", id, t->job);
+}
+
+void judge_key_merged(struct sim *s, uint64_t id, int64_t wall_ns)
+{
+	const struct judge_task *t = judge_task(s, id);
+
+	if (t->fence)
+		return;
+	if (t->deadline_ms)
+		sim_violate(s, "S2", "a unique submission was merged into a task that can expire", id, 0);
+	if (t->state == DTSS_TASK_DELAYED && t->not_before_ns > wall_ns + KEY_LATE_NS)
+		sim_violate(s, "S2", "a unique submission for now was merged into a later task", id, 0);
+}
+
+int judge_key_overtaken(struct sim *s, const struct judge_task *t, int64_t since_wall)
+{
+	const struct judge_task *other = t->overtaken_by ? judge_task(s, t->overtaken_by) : NULL;
+
+	return other && (other->state < DTSS_TASK_SUCCEEDED || other->finished_wall > since_wall);
 }
 
 void judge_key_begin(struct sim *s, uint64_t id)

@@ -186,6 +186,8 @@ static void rest_waits(struct sim *s, uint64_t id, struct dtss_time now)
 		sim_violate(s, "L1", "a task is blocked although all its dependencies are met", id, 0);
 	if (t->state != DTSS_TASK_DELAYED || (t->wait_ns && (!t->due_ns || t->due_ns >= now.mono_ns)))
 		return;
+	if (judge_key_overtaken(s, t, now.wall_ns - REST_WALL_SLACK))
+		return;
 	if (!t->not_before_ns || (!jumped && !s->wild && now.wall_ns > t->not_before_ns + REST_WALL_SLACK))
 		sim_violate(s, "S18", "a task is still delayed after its start time", id, 0);
 }

@@ -142,6 +142,9 @@ static void task_wakes(struct sim *s, struct judge_task *t, const struct dtss_ev
 	judge_promote_wakes(s, t, e);
 	if (t->not_before_ns > e->wall_ns)
 		sim_violate(s, "S18", "a task started before its not_before", e->task, 0);
+	if (t->overtaken_by && !t->fence && !t->promote_asked &&
+	    judge_task(s, t->overtaken_by)->state == DTSS_TASK_RUNNING)
+		sim_violate(s, "S2", "a unique task became ready beside the one that has overtaken it", e->task, 0);
 	if (t->wait_ns && t->due_ns && s->judge.event_ns && s->judge.event_ns < t->due_ns)
 		sim_violate(s, t->attempts ? "S12" : "S18", "a backoff or a delay ended early", e->task,
 			    (t->due_ns - s->judge.event_ns) / NS_PER_MS);

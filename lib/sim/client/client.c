@@ -161,6 +161,8 @@ static void client_job_turn(struct sim *s, uint32_t index, uint32_t at)
 		ask = client_next_ask(s, job);
 	if (ask == ASK_EXPLAIN && client_removes(s, c, at))
 		ask = ASK_REMOVE;
+	if (ask == ASK_SUBMIT)
+		client_submitter_choose(s, job);
 	job->last = ask;
 	job->next_ns = 0;
 	s->counts.submits += ask == ASK_SUBMIT ? job->group : 0;
@@ -268,6 +270,8 @@ static void client_submit_failed(struct sim *s, struct sim_job *job, const struc
 	job->next_ns = s->true_ns + (500 + sim_choose(s, 4000)) * SIM_MS;
 	if (draw_is_brief(s)) /* The jobs come back together, as another burst. */
 		job->cancel_ns = job->next_ns = (s->true_ns / SIM_S + 2) * SIM_S;
+	if (reply && reply->result == DTSS_E_FENCED)
+		job->submitter_state = SUBMITTER_DROPPED;
 	if (reply && reply->result == DTSS_E_TOO_BIG)
 		client_split(job);
 	if (reply && reply->result == DTSS_E_STATE)

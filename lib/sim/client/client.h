@@ -118,6 +118,14 @@ struct sim_reply {
 	uint64_t ids[SIM_PAGE_MAX];
 };
 
+/* Of a job's submitter; see client_submitter.c. */
+enum sim_submitter_state {
+	SUBMITTER_UNCHOSEN,
+	SUBMITTER_NAMED,
+	SUBMITTER_STOPPED, /* It had been cancelled or superseded before the job was first submitted. */
+	SUBMITTER_DROPPED  /* It was refused, so the job is submitted without it. */
+};
+
 /* What is to be done, and how far it is. */
 struct sim_job {
 	uint64_t
@@ -154,10 +162,13 @@ struct sim_job {
 	uint8_t large;             /* 1: its payload is too large for release 0.3 */
 	uint8_t unique;            /* It has DTSS_SPEC_UNIQUE. */
 	uint8_t redeployed;        /* It is unique, and CLIENT_OTHER has other tags and another payload. */
+	uint8_t hurried;           /* It is unique, and CLIENT_OTHER has neither its start time nor its deadline. */
 	uint8_t keyed, held, news; /* news: it uses what the first release did not know */
 	uint8_t limited, debounced;
-	uint32_t flow;                 /* The number for client_flow_spec(), or 0. */
-	int64_t awaited_ns;            /* The scheduled time of the run of s0 that it waits for, or 0. */
+	uint32_t flow;                   /* The number for client_flow_spec(), or 0. */
+	int64_t awaited_ns;              /* The scheduled time of the run of s0 that it waits for, or 0. */
+	struct dtss_submitter submitter; /* of ASK_SUBMIT */
+	enum sim_submitter_state submitter_state;
 	uint8_t rounds[ASK_RETRY + 1]; /* how often each was decided */
 };
 
@@ -314,6 +325,12 @@ int client_bulk_deliver(struct sim *s, uint32_t scheduler, struct dtss_request *
 /* --- client_timeout.c --- */
 int client_changes_timeouts(const struct sim *s); /* 1: in this run, ASK_EXPLAIN changes the job's time limit. */
 void client_timeout_swap(const struct sim_call *call, struct dtss_request *r); /* r is a query about r->u.task. */
+
+/* --- client_submitter.c --- */
+/* In some runs, chooses the attempt that submits the job. Call it before each submission; only the first call chooses. */
+void client_submitter_choose(struct sim *s, struct sim_job *job);
+/* Returns 1 if the job with this number may have been submitted by an attempt, alone or in a group. */
+int client_has_submitter(struct sim *s, uint32_t number);
 
 /* --- client_change.c --- */
 int client_changes_retries(const struct sim *s);          /* 1: in this run, ASK_RETRY changes the job's payload. */

@@ -264,6 +264,8 @@ int client_deliver(struct sim *s, uint32_t scheduler, const struct sim_call *cal
 	judge_asked(s, scheduler, call, token);
 	switch (call->ask) {
 	case ASK_SUBMIT:
+		if (job->submitter_state != SUBMITTER_DROPPED)
+			r.submitter = job->submitter;
 		return deliver_submit(s, scheduler, job, job->group, CLIENT_PLAIN, &r);
 	case ASK_AGAIN:
 		return deliver_submit(s, scheduler, job, 1, CLIENT_PLAIN, &r);

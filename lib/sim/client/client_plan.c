@@ -219,6 +219,21 @@ static void plan_delay(const struct sim *s, struct sim_job *job)
 		job->delay_ms = 100 + job->next_ns / SIM_MS % 15000;
 }
 
+/* The job starts late or can expire, and is then submitted for now. Nothing is drawn, so the other seeds keep their choices. */
+static void plan_hurried(const struct sim *s, struct sim_job *job)
+{
+	const int waits_otherwise = job->held || job->parent_count || job->awaits || job->team || job->delay_ms;
+
+	job->hurried = job->unique && !waits_otherwise && !s->sweep.on && s->sched_cfg.seed % 17 / 2 == 6;
+	if (!job->hurried)
+		return;
+	job->plan = (job->plan | 1u << ASK_CONFLICT | 1u << ASK_AGAIN) & ~(1u << ASK_RETRY);
+	if (job->number % 8 == 1 && plan_walls_agree(s))
+		job->not_before_ns = INT64_C(1700000000000000000) + (int64_t)(job->next_ns + 40 * SIM_S);
+	else
+		job->deadline_ms = 40000;
+}
+
 /* A unique key matches every specification, so it has no conflicts. */
 static void plan_unique(const struct sim *s, struct sim_job *job)
 {
@@ -314,5 +329,6 @@ void client_plan(struct sim *s, uint32_t index)
 			plan_sibling(s, &c->jobs[i], i + 1 - group_begin);
 		plan_delay(s, &c->jobs[i]);
 		plan_unique(s, &c->jobs[i]);
+		plan_hurried(s, &c->jobs[i]);
 	}
 }

@@ -197,8 +197,10 @@ void client_spec(const struct sim_job *job, enum client_variant variant, struct 
 		spec->allow |= DTSS_WARNING_BIT(DTSS_WARNING_LOWER_LIMIT);
 	if (job->redeployed && spec->strict)
 		spec->allow |= DTSS_WARNING_BIT(DTSS_WARNING_NO_WORKER);
-	if (spec->flags & DTSS_SPEC_UNIQUE && spec->strict) /* Tasks with other start times share a key on purpose. */
-		spec->allow |= DTSS_WARNING_BIT(DTSS_WARNING_LOST_OPTIONS);
+	if (job->hurried && variant == CLIENT_OTHER) {
+		spec->not_before_ns = 0;
+		spec->start_deadline_ms = 0;
+	}
 	if (job->redeployed && variant == CLIENT_OTHER) {
 		m->tags[0] = "one";
 		spec->payload_len++;
@@ -277,7 +279,8 @@ uint64_t client_spec_asked(struct sim *s, const struct dtss_task_spec *spec, int
 		asked.not_before_ns = 0;
 		asked.delay_ms = job->delay_ms;
 	}
-	if (job->redeployed || (job->unique && spec->singleton)) /* S2 checks the suffix, and the reason to follow. */
+	/* S2 checks the suffix, and the reason to follow. */
+	if (job->redeployed || job->hurried || (job->unique && spec->singleton))
 		asked.key = made.spec.key;
 	if (job->unique)
 		asked.singleton = 0;
