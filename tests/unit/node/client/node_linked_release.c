@@ -54,12 +54,17 @@ static void restart_as(uint32_t announced)
 	pass(2000);
 }
 
+static void ask(const struct dtss_request *request)
+{
+	ck_assert_int_eq(dtss_node_request(program.node, bridge_now(&bridge), request), 0);
+	pass(10);
+}
+
 static void ask_for_stats(void)
 {
 	const struct dtss_request request = { .size = sizeof request, .type = DTSS_REQUEST_STATS, .token = 1 };
 
-	ck_assert_int_eq(dtss_node_request(program.node, bridge_now(&bridge), &request), 0);
-	pass(10);
+	ask(&request);
 }
 
 static void setup(void)
@@ -113,6 +118,29 @@ START_TEST(only_an_older_scheduler_is_blamed_for_a_request)
 }
 END_TEST
 
+/* The submitter is cancelled, so the result shows whether the scheduler has got the field. The request waits across the restart. */
+START_TEST(an_older_scheduler_gets_no_submitter)
+{
+	const struct dtss_task_spec spec = { .size = sizeof spec, .name = "child" };
+	struct dtss_request request = { sizeof request, .type = DTSS_REQUEST_SUBMIT, .u.submit = { &spec, 1 } };
+	struct dtss_answer answer = { .size = sizeof answer };
+	struct dtss_work work;
+
+	restart_as(DTSS_RELEASE);
+	ck_assert_int_eq(dtss_node_submit(bridge.lead, bridge_now(&bridge), &spec, &request.submitter.task), 0);
+	while (dtss_node_take(program.node, bridge_now(&bridge), &work) != 1)
+		pass(10);
+	request.submitter.fence = work.fence;
+	ask(&(struct dtss_request){ sizeof request, .type = DTSS_REQUEST_CANCEL, .u.task = request.submitter.task });
+	ck_assert_int_eq(dtss_node_answer(program.node, &answer), 1);
+	restart_as(8);
+	ask(&request);
+	restart_as(DTSS_RELEASE - (uint32_t)_i);
+	ck_assert_int_eq(dtss_node_answer(program.node, &answer), 1);
+	ck_assert_int_eq(answer.result, _i ? 0 : DTSS_E_FENCED);
+}
+END_TEST
+
 Suite *suite_unit_node_linked_release(void)
 {
 	Suite *suite = suite_create("unit/node_linked_release");
@@ -121,6 +149,7 @@ Suite *suite_unit_node_linked_release(void)
 	tcase_add_checked_fixture(tcase, setup, teardown);
 	tcase_add_test(tcase, a_connected_program_waits_until_the_scheduler_is_upgraded);
 	tcase_add_loop_test(tcase, only_an_older_scheduler_is_blamed_for_a_request, 0, 2);
+	tcase_add_loop_test(tcase, an_older_scheduler_gets_no_submitter, 0, 2);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }
