@@ -8,7 +8,7 @@ STRUCTS = """dtss_pair dtss_resource dtss_rate dtss_after dtss_retry_rule dtss_r
     dtss_outcome_warning dtss_typed_outcome dtss_step dtss_tls_config dtss_task_query dtss_time_range dtss_eta
     dtss_attempt_facts dtss_queue_policy dtss_queue_settings dtss_queue_health dtss_queue_view
     dtss_limit_settings dtss_limit_view dtss_limit_query dtss_worker_view dtss_worker_process
-    hub_share hub_schedule_entry
+    dtss_submitter hub_share hub_schedule_entry
     dtss_warning hub_warnings hub_config hub_work hub_task hub_entry hub_text hub_attempt hub_reply""".split()
 NUMBERS = {"int": "c_int", "size_t": "c_size_t", "dtss_task_id": "c_uint64", "char": "c_char"}
 MAPS = {"ERRORS": "DTSS_ERROR_MAP", "STATES": "DTSS_TASK_STATE_MAP", "CAUSES": "DTSS_CAUSE_MAP",

@@ -5,7 +5,6 @@
 #include "base/check.h"
 #include "base/units.h"
 #include "codec/outcome.h"
-#include "codec/request.h"
 #include "codec/task/rejection.h"
 #include "node/worker/tune.h"
 #include "runtime/impl.h"
@@ -221,14 +220,15 @@ void hub_keep_ids(struct hub_ask *ask, const struct dtss_answer *answer)
 		ids[i] = answer->u.submit.ids[i].v;
 }
 
-int hub_submit(struct hub *h, const struct dtss_task_spec *specs, size_t count, int is_follow_up, uint64_t timeout_ms,
-	       uint64_t *ret_ids, char *message, struct hub_warnings **ret_warnings)
+int hub_submit(struct hub *h, const struct dtss_task_spec *specs, size_t count, const struct dtss_submitter *submitter,
+	       uint64_t timeout_ms, uint64_t *ret_ids, char *message, struct hub_warnings **ret_warnings)
 {
 	struct hub_ask ask = { .keep = hub_keep_ids, .out = ret_ids, .message = message, .warnings = ret_warnings };
 	int rc;
 
 	ask.due_ns = dtss_now().mono_ns + timeout_ms * NS_PER_MS;
-	ask.request.reserved = is_follow_up ? REQUEST_FOLLOW_UP : 0;
+	if (submitter != NULL)
+		ask.request.submitter = *submitter;
 	ask.request.u.submit.specs = specs;
 	ask.request.u.submit.count = count;
 	rc = hub_ask(h, &ask, DTSS_REQUEST_SUBMIT);

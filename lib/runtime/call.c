@@ -116,7 +116,8 @@ static int call_begin(struct hub *h, struct hub_call *call, int count, struct hu
 	return 0;
 }
 
-int hub_call_submit(struct hub *h, const struct dtss_task_spec *spec, uint64_t timeout_ms, struct hub_call **ret_call)
+int hub_call_submit(struct hub *h, const struct dtss_task_spec *spec, const struct dtss_submitter *submitter,
+		    uint64_t timeout_ms, struct hub_call **ret_call)
 {
 	struct hub_call *call = calloc(1, sizeof *call);
 
@@ -125,6 +126,8 @@ int hub_call_submit(struct hub *h, const struct dtss_task_spec *spec, uint64_t t
 	call->asks[0].request.type = DTSS_REQUEST_SUBMIT;
 	call->asks[0].request.u.submit.specs = spec;
 	call->asks[0].request.u.submit.count = 1;
+	if (submitter != NULL)
+		call->asks[0].request.submitter = *submitter;
 	call->asks[0].due_ns = dtss_now().mono_ns + timeout_ms * NS_PER_MS;
 	call->asks[0].keep = hub_keep_ids;
 	call->asks[0].out = &call->reply.task.id;

@@ -156,12 +156,12 @@ void hub_forked(struct hub *hub);
 /*
  * After DTSS_E_CONFLICT, ret_ids[0] is the task that has the idempotency key. If a scheduler has not responded after
  * timeout_ms, the result is DTSS_E_UNKNOWN if the request was sent, and otherwise DTSS_E_NOT_LEADER.
- * With is_follow_up, the request may use the allowance that running jobs have in a full store or backlog. Set it only to
- * repeat a request that has failed with DTSS_REASON_STORE_FULL.
+ * submitter is that of struct dtss_request, or NULL.
  * Here and in hub_schedule(), the response's warnings go to *ret_warnings, which starts as NULL.
  */
-int hub_submit(struct hub *hub, const struct dtss_task_spec *specs, size_t count, int is_follow_up, uint64_t timeout_ms,
-	       uint64_t *ret_ids, char *message, struct hub_warnings **ret_warnings);
+int hub_submit(struct hub *hub, const struct dtss_task_spec *specs, size_t count,
+	       const struct dtss_submitter *submitter, uint64_t timeout_ms, uint64_t *ret_ids, char *message,
+	       struct hub_warnings **ret_warnings);
 int hub_check(const struct dtss_task_spec *spec, char *message); /* as dtss_spec_check() */
 int hub_task(struct hub *hub, uint64_t task, struct hub_task *ret_task);
 /* Reads the task, and waits up to timeout_ms if it has not ended. Returns 1 if it may have ended since; read it again then. */
@@ -271,8 +271,8 @@ struct hub_reply {
  * few milliseconds. If it finds a success, it sets the task's state and creation time, and a result_attempt of 0 means
  * that there is no result. Otherwise use hub_call_result(). Neither reads more than DTSS_RESULT_SMALL_MAX bytes.
  */
-int hub_call_submit(struct hub *hub, const struct dtss_task_spec *spec, uint64_t timeout_ms,
-		    struct hub_call **ret_call);
+int hub_call_submit(struct hub *hub, const struct dtss_task_spec *spec, const struct dtss_submitter *submitter,
+		    uint64_t timeout_ms, struct hub_call **ret_call);
 int hub_call_result(struct hub *hub, uint64_t task, struct hub_call **ret_call);
 int hub_call_success(struct hub *hub, uint64_t task, struct hub_call **ret_call);
 /* Returns 1 with the reply, and frees the call. Returns 0 after timeout_ms, unless that is negative. */

@@ -18,7 +18,7 @@ from weakref import WeakValueDictionary
 from . import _declared as c
 from ._access import Files
 from ._attempt import Attempt, current, log
-from ._exceptions import Error, Refused, StopReason
+from ._exceptions import Error, Refused, StopReason, because
 from ._info import STATES
 from ._inline_context import Loops, job_context
 from ._inline_schedules import InlineSchedules
@@ -170,14 +170,38 @@ class InlineHub:
                 return method(hub, *arguments)
         return call
 
-    def submit(self, specs: Any, count: int) -> List[int]:
+    def submit(self, specs: Any, count: int, submitter: Any = None) -> List[int]:
         queue = self._submitter()
         for spec in specs:
             Hub.check(spec)
+        if submitter is not None and (parent := self._running.get(submitter.fence)) and parent.id == submitter.task:
+            self._check_submitter(parent, submitter.detach, queue, specs)
         if self.hooks and queue not in self._ready:
             queue._for_inline(self._await_hooks)(queue)
         # Nested jobs share one stack, and unlike a comprehension, map() adds no frame to it.
         return list(map(queue._for_inline(functools.partial(self._submit, queue)), specs))
+
+    @staticmethod
+    def _key(queue: Queue, spec: Any) -> Tuple[Any, ...]:
+        return queue.path or queue, spec.queue, spec.key, spec.flags & c.DTSS_SPEC_UNIQUE and spec.name
+
+    def _known(self, queue: Queue, spec: Any) -> Optional[Run]:
+        """Return the job that has the key of spec. A unique job gives up its key when it finishes or is cancelled."""
+        known = self._keys.get(self._key(queue, spec))
+        if known and spec.flags & c.DTSS_SPEC_UNIQUE and (known.view.ended or known.is_cancelled):
+            return None
+        return known
+
+    def _check_submitter(self, parent: Run, detach: bool, queue: Queue, specs: Any) -> None:
+        """Refuse the submissions of a job as a scheduler would."""
+        for spec in specs:
+            known = self._known(queue, spec)
+            if known is None and parent.is_cancelled and not detach:
+                raise Refused(because(c.DTSS_E_FENCED, "submitter_cancelled"),
+                              f"job {parent.id} was cancelled; to submit its cleanup, use the option detach")
+            if known is parent and spec.flags & c.DTSS_SPEC_UNIQUE and not spec.after_count:
+                raise Refused(because(c.DTSS_E_STATE, "submits_itself"),
+                              f"the unique job {parent.id} submits itself, which would add no job")
 
     def _await_hooks(self, queue: Queue) -> None:
         """Run the start hooks, or wait for the thread that does. A hook may submit a job, which then runs at once."""
@@ -209,17 +233,15 @@ class InlineHub:
             raise Error(f"{self._name} cannot run containers; replace submit_container() with a mock in this test")
         if spec.name.decode() not in queue.tasks:
             raise Error(f"{self._name} cannot run the remote task {spec.name.decode()}; replace it with a mock")
-        unique = spec.flags & c.DTSS_SPEC_UNIQUE
-        key = queue.path or queue, spec.queue, spec.key, unique and spec.name
         with self._lock:
-            if (known := self._keys.get(key)) and not (unique and known.view.ended):
+            if known := self._known(queue, spec):
                 _check_repeated(known, spec)
                 return known.latest().id
             for dependency, when in after_of(spec):  # Refuse a missing one before the job exists.
                 self._run(self._dependency(dependency, when))
             run = self._add(queue, spec)
             if spec.key:
-                self._keys[key] = run
+                self._keys[self._key(queue, spec)] = run
         self._dispatch(run)
         return run.id
 

@@ -175,12 +175,12 @@ class Hub:
     def forked(self) -> None:
         _lib.hub_forked(self._hub)
 
-    def submit(self, specs: Any, count: int, is_follow_up: bool = False) -> List[int]:
+    def submit(self, specs: Any, count: int, submitter: Any = None) -> List[int]:
         """The hub withdraws the request at the caller's deadline, unless it is stuck in an attempt to connect."""
         left = time_left(c.DTSS_DURATION_MS_MAX / 1000)
         try:
             with deadline(time.monotonic() + left + OVERRUN_S if self._linked else None):
-                return self._submit(specs, count, is_follow_up, int(left * 1000) + 1)
+                return self._submit(specs, count, submitter, int(left * 1000) + 1)
         except TimeoutError:
             raise Unavailable(self._path, maybe_accepted=True) from None
         except Refused as error:
@@ -191,8 +191,8 @@ class Hub:
                 raise
             raise Unavailable(self._path, self.link_problem(), error.code == c.DTSS_E_UNKNOWN) from None
 
-    def _submit(self, specs: Any, count: int, is_follow_up: bool, timeout_ms: int) -> List[int]:
-        reply = self._call(_lib.hub_call_submit, specs, timeout_ms) if count == 1 and not is_follow_up else None
+    def _submit(self, specs: Any, count: int, submitter: Any, timeout_ms: int) -> List[int]:
+        reply = self._call(_lib.hub_call_submit, specs, submitter, timeout_ms) if count == 1 else None
         if reply is not None and reply.error != c.DTSS_E_CONFLICT:  # hub_submit() explains a conflict.
             if reply.error < 0:
                 code = self._explained(_with_reason(reply.error, reply.reason))
@@ -200,7 +200,7 @@ class Hub:
             _warn(reply.warnings)
             return [reply.task.id]
         ids, message, warnings = (ctypes.c_uint64 * count)(), message_buffer(), WarningsPointer()
-        code = self._ask(_lib.hub_submit, specs, count, is_follow_up, timeout_ms, ids, message, ctypes.byref(warnings))
+        code = self._ask(_lib.hub_submit, specs, count, submitter, timeout_ms, ids, message, ctypes.byref(warnings))
         if code == c.DTSS_E_CONFLICT and ids[0]:
             conflict = Refused(code, f"{message.value.decode(errors='replace')}; job {ids[0]} has this key")
             conflict._job = ids[0]

@@ -173,7 +173,7 @@ def soft_timeout(value: Any, timeout: Optional[float], function: Callable[..., A
 
 pairs = _mapping(text)
 CHECKS: Dict[str, Check] = {
-    "at": _optional(_time), "expires": _optional(_expires), "when": _when, "unique": _flag,
+    "at": _optional(_time), "expires": _optional(_expires), "when": _when, "unique": _flag, "detach": _flag,
     "retries": _retries, "backoff": number(float, 0), "timeout": _optional(number(float, 0)),
     "backoff_max": _optional(number(float, 0.001)), "backoff_factor": _factor,
     "priority": number(int, -NUMBER_MAX), "delay": number(float, -NUMBER_MAX), "key": _optional(text),
@@ -186,7 +186,7 @@ CELERY = {"eta": "at", "countdown": "delay", "max_retries": "retries", "time_lim
           "retry_backoff_max": "backoff_max", "soft_time_limit": "soft_timeout"}
 LIMITS = ("concurrency", "rate")
 # These options cannot be computed from the arguments.
-FIXED = ("retries", "backoff", "backoff_max", "backoff_factor", "timeout", "after", "tx")
+FIXED = ("retries", "backoff", "backoff_max", "backoff_factor", "timeout", "after", "tx", "detach")
 
 
 class Computed:
@@ -255,6 +255,7 @@ class Options(NamedTuple):
     group: Optional[str] = None
     strict: bool = False
     allow: Sequence[str] = ()
+    detach: bool = False
     computed: Mapping[str, Computed] = NOTHING
 
     def changed(self, changes: Mapping[str, Any], parameters: Sequence[str] = ()) -> Options:

@@ -14,7 +14,7 @@ from typing import (TYPE_CHECKING, Any, Callable, Coroutine, Counter, Dict, Iter
                     Optional, Sequence, Tuple, TypeVar, Union, cast, overload)
 
 from . import _declared as c
-from . import _container, _info, _inputs, _limits, _options, _schedule, _steps, _stored_schedules
+from . import _container, _info, _inputs, _limits, _options, _schedule, _steps, _stored_schedules, _submitter
 from ._access import MEMORY, Files, is_remote, store_of, uses_tls
 from ._attempt import current, log, waiter
 from ._call import RawShape, Shape, is_interactive, name_of
@@ -184,16 +184,9 @@ class Queue:
                 unavailable.code = error.code
                 raise unavailable from None
 
-    def _submit(self, made: Any) -> List[int]:
+    def _submit(self, made: Any, detach: bool = False, is_committed: bool = False) -> List[int]:
         with self._submit_deadline():
-            hub = self._hub_to_submit()
-            try:
-                return hub.submit(made, len(made))
-            except Refused as error:
-                attempt = waiter()
-                if error.reason != "store_full" or attempt is None or not attempt._task.queue._has_store_of(self):
-                    raise
-            return hub.submit(made, len(made), is_follow_up=True)  # A running job may exceed the limit to finish.
+            return _submitter.submit(self, self._hub_to_submit(), made, detach, is_committed)
 
     def _link(self, name: str, call: Packed, ref_of: Callable[[Any], Optional[str]]) -> Tuple[Packed, List[str]]:
         if not call.options.after and call.options.when == "succeeded":
@@ -489,8 +482,8 @@ class Queue:
         made: Any = (c.dtss_task_spec * 1)(spec)
         made.refs = refs
         if tx is None:
-            return Job(self, self._submit(made)[0], True, chosen.key is not None and not chosen.unique)
-        return Job(self, self._insert(tx, made, lambda: self._submit(made)), True)
+            return Job(self, self._submit(made, chosen.detach)[0], True, chosen.key is not None and not chosen.unique)
+        return Job(self, self._insert(tx, made, lambda: self._submit(made, is_committed=True)), True)
 
     def job(self, id: Union[int, str], *, raw: bool = False) -> Job[Any]:
         """Return a handle for the job with this ID or Job.ref. With raw=True, its result is returned as bytes."""

@@ -121,10 +121,7 @@ class Task(Generic[P, R]):
             call: Optional[Packed] = Packed(*self.shape.pack(args, kwargs), options)
         except Error:  # Looking for jobs and for values to convert only now keeps ordinary calls fast.
             call = None
-        call = with_unique_key(self.shape, call or _inputs.pack(self, args, kwargs, options))
-        if options.unique and not call.options.after:
-            _unique.warn_if_own(self, call)
-        return call
+        return with_unique_key(self.shape, call or _inputs.pack(self, args, kwargs, options))
 
     def _warn(self, options: Options, code: str, text: str) -> None:
         if code not in options.allow:
@@ -132,9 +129,9 @@ class Task(Generic[P, R]):
                 raise Refused(because(c.DTSS_E_INVALID, code), f"strict: {text}")
             warn([DtssWarning(text, code)])
 
-    def _submit(self, made: Any) -> List[int]:
+    def _submit(self, made: Any, is_committed: bool = False) -> List[int]:
         try:
-            return self.queue._submit(made)
+            return self.queue._submit(made, self._options.detach, is_committed)
         except Refused as error:
             for resubmit in (_keys.resubmit, _task_limits.resubmit) if error._job else ():
                 if ids := resubmit(self, made, error._job):
@@ -212,7 +209,7 @@ class Task(Generic[P, R]):
             self._warn(call.options, "doubtful_dependency", f"{self.name} depends on a unique job, which may be "
                        "running already and then misses the changes of this transaction; submit it with unique=False")
         made = self._row_spec(call, group, functools.partial(self.queue._ref_of, tx))
-        return self.queue._insert(tx, made, lambda: self._submit(self._linked(made, call, group)))
+        return self.queue._insert(tx, made, lambda: self._submit(self._linked(made, call, group), is_committed=True))
 
     def _linked(self, made: Any, call: Packed, group: Optional[str]) -> Any:
         """Complete the result of _row_spec() once its dependencies have IDs. Job.ref may have added a label."""
@@ -223,6 +220,8 @@ class Task(Generic[P, R]):
         return linked
 
     def _row_spec(self, call: Packed, group: Optional[str], ref_of: Callable[[Any], Optional[str]]) -> Any:
+        if call.options.unique and not call.options.after:
+            _unique.refuse_own_row(self, call)
         call, refs = self.queue._link(self.name, call, ref_of)
         made = specs(self.name, self.queue.name, [call], group, self.queue.path is not None)
         made.refs = refs
@@ -244,7 +243,7 @@ class Task(Generic[P, R]):
                 concurrency: Keyed[int] = ..., rate: Keyed[str] = ..., debounce: Keyed[Duration] = ...,
                 debounce_max: Given[Optional[Duration]] = ..., fair_key: Given[Optional[str]] = ...,
                 group: Given[Optional[str]] = ..., strict: Given[bool] = ...,
-                allow: Given[Iterable[str]] = ...) -> Self: ...
+                allow: Given[Iterable[str]] = ..., detach: bool = ...) -> Self: ...
 
     def options(self, **changes: Any) -> Any:
         """
@@ -258,7 +257,8 @@ class Task(Generic[P, R]):
             expires       duration or datetime after which the job no longer starts
             key           idempotency key: submitting the same call with the same key again returns the same job
             unique        True: return the existing job while one with the same key, or else with the same arguments,
-                          is waiting or running
+                          is waiting or running, unless that job starts later or expires sooner
+            detach        True: a job that was cancelled or has timed out may still submit this one, as its cleanup
             after         jobs that must succeed before this job starts
             when          condition for the jobs in `after` and in the arguments: "succeeded" (default), "finished"
                           or "failed"; the function receives a dtss.Failed for an argument that did not succeed
@@ -275,7 +275,8 @@ class Task(Generic[P, R]):
             strict        True: a warning refuses or fails the job; see dtss_warnings(7)
             allow         codes of the warnings to omit
 
-        Except for retries, the backoff options, timeout, after and tx, an option can be a function of the arguments:
+        Except for retries, the backoff options, timeout, after, tx and detach, an option can be a function of the
+        arguments:
 
             @q.task(concurrency=lambda user: {f"user:{user}": 1})
             def sync(user, path): ...

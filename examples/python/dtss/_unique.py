@@ -7,10 +7,11 @@ from contextlib import suppress
 from typing import Any, TypeVar, cast
 
 from . import _declared as c
-from ._attempt import current, log
-from ._exceptions import Refused
+from ._attempt import current, running
+from ._exceptions import Refused, because
 from ._records import tag_prefix
 from ._spec import Packed
+from ._submitter import SNOOZE_ADVICE
 
 J = TypeVar("J")
 SUFFIX, SUFFIXES_MAX = "~dtss", 3
@@ -25,14 +26,25 @@ def _is_stranded(task: Any, call: Packed, job: Any) -> bool:
     return False
 
 
-def warn_if_own(task: Any, call: Packed) -> None:
-    """A job that submits itself adds no job. Programs may rely on that to end a recursion, so this only warns."""
+def _unique_key_of(entry: Any) -> str:
+    """Return the key of a unique job without the scheduler's suffixes, or "" for another job."""
+    spec = entry.spec[0]
+    return cast(str, spec.key.decode().replace(SUFFIX, "")) if spec.flags & c.DTSS_SPEC_UNIQUE else ""
+
+
+def refuse_own_row(task: Any, call: Packed) -> None:
+    """Refuse a unique job that submits itself in a transaction. The scheduler does not learn who has written a row."""
     attempt = current()
-    if attempt and attempt._task.name == task.name and attempt.queue == (call.options.queue or task.queue.name):
-        with suppress(Refused, TimeoutError), task.queue._submit_deadline():
-            if (attempt._task.queue.job(attempt.job).info().key or "").replace(SUFFIX, "") == call.options.key:
-                log.warning("dtss: job %d (%s) is unique and submits itself, which adds no job; "
-                            "raise dtss.Snooze to run it again", attempt.job, task.name)
+    if attempt is None or attempt not in running or attempt.stopping or attempt._task.name != task.name:
+        return
+    if attempt.queue != (call.options.queue or task.queue.name) or not attempt._task.queue._has_store_of(task.queue):
+        return
+    own_key = ""
+    with suppress(Refused, TimeoutError), task.queue._submit_deadline():  # An outbox works during an outage.
+        own_key = task.queue._hub.describe(attempt.job, _unique_key_of)
+    if own_key == call.options.key:
+        raise Refused(because(c.DTSS_E_STATE, "submits_itself"),
+                      f"the unique job {attempt.job} submits itself, which would add no job; {SNOOZE_ADVICE}")
 
 
 def runnable(task: Any, call: Packed, job: J) -> J:

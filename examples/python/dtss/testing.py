@@ -123,7 +123,7 @@ class Inline(InlineHub):
         linked = functools.partial(task._linked, made, call, group)
         is_postponed = hasattr(tx, "postpone")  # a transaction of dtss.django
         if is_postponed and getattr(task.queue, "on_commit"):
-            return cast(Row, tx.postpone(made, lambda: task._submit(linked())))
+            return cast(Row, tx.postpone(made, lambda: task._submit(linked(), is_committed=True)))
         rejections: List[str] = []
 
         def accept() -> List[int]:

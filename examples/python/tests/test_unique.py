@@ -51,8 +51,9 @@ def test_the_scheduler_bypasses_a_removed_signature(served):
         job = sync.submit(2, tx=db)
         db.commit()
         assert job.result(30) == 2
+    sync = sync.options(delay=3600)
     with pytest.warns(dtss.DtssWarning, match=f"task {old.id} has the same unique key"):
-        later = sync.options(delay=3600).submit(3)
+        later = sync.submit(3)
     assert (sync.submit(4, True).id, old.state) == (later.id, "ready")
     old.cancel()
     assert sync.submit(5).id == later.id
@@ -79,21 +80,18 @@ def test_the_run_of_a_renamed_function_does_not_block_its_schedule(place, served
     assert [job.state for job in served.jobs(task="old")] == ["ready"]
 
 
-def test_a_job_that_submits_itself_warns(any_store, caplog):
-    @any_store.task(unique=True)
-    def poll(page):
-        poll.submit(2)
-
-    poll.submit(1)
-    any_store.work(until_idle=True)
-    assert [text.split(" (")[0] for text in caplog.messages if "submits itself" in text] == ["dtss: job 2"]
-
-
 @pytest.mark.filterwarnings("error::dtss.DtssWarning")
-@pytest.mark.parametrize("option, text", [("delay", "starts later"), ("expires", "can expire")])
-def test_a_match_that_runs_later_or_never_warns(any_store, option, text):
-    sync = version(any_store, lambda: None)
-    old = sync.options(**{option: 3600}).submit()
-    assert sync.options(**{option: 3600}).submit().id == old.id
-    with pytest.warns(dtss.DtssWarning, match=text):
-        assert sync.submit().id == old.id
+@pytest.mark.parametrize("option", [{"delay": 3600}, {"expires": 3600}])
+def test_a_call_runs_although_its_match_runs_later_or_never(any_store, option):
+    sync = any_store.task(name="sync", unique=True, key="k")(lambda shop: shop)
+    old = sync.options(**option).submit("old")
+    new = sync.submit("new")
+    assert sync.submit("again").id == new.id != old.id
+    any_store.work(until_idle=True)
+    assert new.result(0) == "new"
+
+
+@pytest.mark.parametrize("option", ["delay", "expires"])
+def test_a_burst_of_equal_calls_gives_one_job(any_store, option):
+    sync = version(any_store, lambda: None).options(**{option: 3600})
+    assert len({sync.submit().id for _ in range(3)}) == 1
