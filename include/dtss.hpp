@@ -189,6 +189,7 @@ struct task {
 	bool strict = false;            /* A warning refuses or fails the task; see dtss_warnings(7). */
 	std::uint64_t allow = 0;        /* the warnings to omit, as a set of DTSS_WARNING_BIT() */
 	std::uint32_t lost_max = 0;     /* The task is quarantined after this many lost attempts; 0: 3 */
+	bool detach = false; /* A handler may submit it although its own task was cancelled or has timed out. */
 
 	task(std::string its_name = std::string(), std::string its_payload = std::string())
 	    : name(std::move(its_name)), payload(std::move(its_payload)), priority(0), attempts(0), backoff_ms(0),
@@ -2587,7 +2588,7 @@ class node
 	/* The id of the task, which is stored from here on. */
 	std::uint64_t submit(const dtss_task_spec &spec, problem &why)
 	{
-		return submit_task(spec, why);
+		return submit_task(spec, false, why);
 	}
 	std::uint64_t submit(const task &t, problem &why)
 	{
@@ -3207,10 +3208,20 @@ class node
 		return start + " (" + cause.name + ") " + dtss_task_state_name(cause.state) + reason_of(cause);
 	}
 
+	/* Returns the attempt whose handler the calling thread runs, if its task is in the store of c; otherwise nullptr. */
+	static const attempt *calling_attempt(const detail::core &c)
+	{
+		const attempt *a = current();
+
+		if (a == nullptr || a->core_.is_parents())
+			return nullptr;
+		return &a->core_ == &c || (!c.path().empty() && c.path() == a->core_.path()) ? a : nullptr;
+	}
+
 	/* Fails if the calling handler holds a limit that the awaited task or one of its dependencies needs. */
 	void check_wait(detail::core &c, std::uint64_t awaited, problem &why)
 	{
-		attempt *a = current();
+		const attempt *a = calling_attempt(c);
 		dtss_request request = dtss_request();
 		problem ignored; /* The wait itself reports errors. */
 		auto take = [&why](const dtss_answer &answer) {
@@ -3220,8 +3231,7 @@ class node
 			}
 		};
 
-		if (a == nullptr || a->core_.is_parents() ||
-		    (&a->core_ != &c && (c.path().empty() || c.path() != a->core_.path())))
+		if (a == nullptr)
 			return;
 		request.type = DTSS_REQUEST_WAIT_CHECK;
 		request.u.wait_check.task.v = awaited;
@@ -3255,11 +3265,11 @@ class node
 			why.set(DTSS_E_INVALID,
 				"payload: expected each reference that input() returned, and no others");
 		else
-			return submit_task(detail::spec_of(t).spec, why);
+			return submit_task(detail::spec_of(t).spec, t.detach, why);
 		return 0;
 	}
 
-	std::uint64_t submit_once(const dtss_task_spec &spec, problem &why)
+	std::uint64_t submit_once(const dtss_task_spec &spec, bool detach, problem &why)
 	{
 		dtss_request request = dtss_request();
 		std::uint64_t id = 0;
@@ -3268,14 +3278,21 @@ class node
 		request.type = DTSS_REQUEST_SUBMIT;
 		request.u.submit.specs = &spec;
 		request.u.submit.count = 1;
+		request.submitter.detach = detach;
+		if (const attempt *a = core_ ? calling_attempt(*core_) : nullptr) {
+			request.submitter.task.v = a->task();
+			request.submitter.fence = a->fence();
+		}
 		ask(request, take, why);
+		if (why && why.reason == dtss_reason_code(DTSS_REASON_SUBMITS_ITSELF))
+			why.text += "; to run it again, throw dtss::snooze or call attempt::snooze()";
 		return id;
 	}
 
 	/* A conflict names the task that has the key, and the field that differs. */
-	std::uint64_t submit_task(const dtss_task_spec &spec, problem &why)
+	std::uint64_t submit_task(const dtss_task_spec &spec, bool detach, problem &why)
 	{
-		const std::uint64_t id = submit_once(spec, why);
+		const std::uint64_t id = submit_once(spec, detach, why);
 		dtss_request request = dtss_request();
 		std::string field;
 		problem unknown;

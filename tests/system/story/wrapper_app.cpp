@@ -291,13 +291,44 @@ static void outage(const std::string &)
 	std::cout << dtss_errname(why.code) << "\n";
 }
 
+static void submitter(const std::string &)
+{
+	dtss::node jobs = dtss::open("submitter.db", dtss::in_process());
+	dtss::task parent("parent"), cleanup("cleanup");
+	std::promise<std::uint64_t> cleanup_id;
+
+	parent.key = "k";
+	parent.unique = cleanup.detach = true;
+	jobs.work(1, [&](dtss::attempt &a) {
+		dtss::problem why;
+
+		if (a.name() != "parent")
+			return;
+		jobs.submit(parent, why);
+		std::cout << why.reason << " " << (why.text.find("dtss::snooze") != std::string::npos) << "\n";
+		jobs.cancel(a.task());
+		jobs.submit({ "child" }, why);
+		std::cout << why.reason << "\n";
+		cleanup_id.set_value(jobs.submit(cleanup));
+	});
+	jobs.submit(parent);
+	const std::uint64_t id = cleanup_id.get_future().get();
+
+	jobs.result(id);
+	parent.name = "sync";
+	parent.delay_ms = 3600000;
+	jobs.submit(parent);
+	parent.delay_ms = 0;
+	std::cout << id << " " << jobs.submit(parent) << "\n";
+}
+
 int main(int argc, char **argv)
 {
 	const std::map<std::string, void (*)(const std::string &)> all = {
-		{ "crash", crash },       { "resume", resume },       { "settings", settings }, { "errors", errors },
-		{ "cluster", cluster },   { "declining", declining }, { "hold", hold },         { "held", held },
-		{ "deadlock", deadlock }, { "outage", outage },       { "nested", nested },     { "limit", limit },
-		{ "mistakes", mistakes },
+		{ "crash", crash },         { "resume", resume },       { "settings", settings }, { "errors", errors },
+		{ "cluster", cluster },     { "declining", declining }, { "hold", hold },         { "held", held },
+		{ "deadlock", deadlock },   { "outage", outage },       { "nested", nested },     { "limit", limit },
+		{ "submitter", submitter }, { "mistakes", mistakes },
 	};
 
 	all.at(argv[1])(argc > 2 ? argv[2] : "");

@@ -92,6 +92,7 @@ static const char *const lease_scenarios[] = {
 	"the_json_poll_delivers_a_payload",
 	"grpc_has_the_process_and_the_verdict",
 	"grpc_has_the_same_methods",
+	"a_cancelled_job_submits_only_its_cleanup",
 	"grpc_can_prefetch",
 };
 

@@ -569,6 +569,28 @@ def grpc_has_the_same_methods():
     same(submit(server), one(server)["id"])
 
 
+def a_cancelled_job_submits_only_its_cleanup():
+    server = Server()
+    api, parent = server.stub(), submit(server)
+    lease = one(server)["lease"]
+    server.call(f"/tasks/{parent}/cancel", {})
+    for body in ({"handler": "child"}, [{"handler": "child"}]):
+        status, error = server.probe("/tasks", body, headers={"Dtss-Lease": lease})
+        same((status, error["code"], error["reason"]), (409, "FENCED", "submitter_cancelled"))
+    for headers in ({"Dtss-Lease": "1"}, {"Dtss-Submitter": "task=1"}, {"Dtss-Detach": "yes"}):
+        status, error = server.probe("/tasks", {"handler": "child"}, headers=headers)
+        same((status, error["field"]), (400, *headers))
+    tasks = [{"argv": ["true"]}]
+    fails("FAILED_PRECONDITION", "was cancelled", api.Submit, tasks=tasks, metadata={"dtss-lease": lease})
+    cleanup, = api.Submit(tasks=tasks, metadata={"dtss-lease": lease, "dtss-detach": "1"}).tasks
+    same(cleanup.id, parent + 1)
+    other = Server("sqlite:other.db")
+    namesake = submit(other)
+    one(other)
+    other.call(f"/tasks/{namesake}/cancel", {})
+    other.call("/tasks", {"handler": "child"}, headers={"Dtss-Lease": lease})
+
+
 def grpc_can_prefetch():
     server = Server()
     api, leases, asking = server.stub(), [], {"worker": "w", "handlers": ["h"], "max": 3, "slots": 1, "prefetch": 2}
