@@ -84,9 +84,21 @@ func Define[In, Out any](t Task, f func(context.Context, In) (Out, error)) Kind[
 
 // With returns a copy of k that calls configure for each task. Use it to compute keys from the arguments, or to change an
 // option for one submission. The task's Headers, Labels, Concurrency and Rates are not nil, and configure may modify them.
+// The keys of a map that it assigns to Concurrency or Rates are added to the earlier ones; delete() or nil removes keys.
 func (k Kind[In, Out]) With(configure func(in In, t *Task)) Kind[In, Out] {
 	k.configure = append(k.configure[:len(k.configure):len(k.configure)], configure)
 	return k
+}
+
+// mergeLimits adds later to earlier, which the task owns, and returns it. If later is nil, it returns no keys.
+func mergeLimits[V any](earlier, later map[string]V) map[string]V {
+	if later == nil {
+		return map[string]V{}
+	}
+	for key, limit := range later {
+		earlier[key] = limit
+	}
+	return earlier
 }
 
 // Name returns the name of the kind's tasks.
@@ -113,7 +125,9 @@ func (k Kind[In, Out]) Task(in In) (t Task, err error) {
 		t.AfterRefs = append([]Ref(nil), t.AfterRefs...)
 	}
 	for _, configure := range k.configure {
+		concurrency, rates := t.Concurrency, t.Rates
 		configure(in, &t)
+		t.Concurrency, t.Rates = mergeLimits(concurrency, t.Concurrency), mergeLimits(rates, t.Rates)
 	}
 	if k.isPython {
 		err = t.tagCall()
