@@ -1693,8 +1693,14 @@ class core
 				c->why->text = answer.problem.expected;
 			else if (has_text && is_too_old)
 				c->why->text = answer.problem.expected;
-			else if (has_text && (is_sentence || is_sentence_field(string_of(answer.problem.field))))
+			else if (has_text && is_sentence)
 				c->why->text += ": " + std::string(answer.problem.expected);
+			else if (has_text && is_sentence_field(string_of(answer.problem.field)))
+				c->why->text = answer.problem.expected;
+			else if (has_text && answer.result == DTSS_E_CONFLICT &&
+				 string_of(answer.problem.field) != "key")
+				c->why->text =
+					string_of(answer.problem.field) + ": expected " + answer.problem.expected;
 			else if (has_text)
 				c->why->text += ": expected " + std::string(answer.problem.expected);
 		} else if (c->take != nullptr) {

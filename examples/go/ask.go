@@ -168,6 +168,7 @@ func answered(r *reader) (*reader, error) {
 	}
 	field, expected := r.text(), r.text()
 	cell := field == "cell" && expected != "" && result != ErrDenied.Code
+	isAboutKey := field == "key" || expected == ""
 	if cell || field == "dependents" || (result == ErrDenied.Code && expected != "") {
 		field = "" // The text is a sentence.
 	} else if field != "" && expected != "" {
@@ -175,6 +176,7 @@ func answered(r *reader) (*reader, error) {
 	}
 	err := fail(result, "%s", field+expected)
 	err.index, err.subject, err.cell = r.u64(), r.u64(), cell
+	err.isComplete = result == ErrConflict.Code && !isAboutKey // The general text of that code is about a key.
 	mask := r.u32()
 	if mask&linksError == 0 {
 		return nil, err

@@ -18,11 +18,16 @@ type Error struct {
 	subject uint64 // the task that has its key
 	cell    bool   // Another cell has caused the error, and About is a sentence.
 	outage  bool   // See classify.
+
+	isComplete bool // About is the whole message, because the general text of the code would be untrue or redundant.
 }
 
 func (e *Error) Error() string {
 	if e.About == "" {
 		return e.text
+	}
+	if e.isComplete {
+		return e.About
 	}
 	if !e.cell {
 		return e.About + ": " + e.text
@@ -51,6 +56,13 @@ func fail(code int, format string, args ...interface{}) *Error {
 	if k := all[code]; k != nil {
 		e.Reason, e.text = k.Reason, k.text
 	}
+	return e
+}
+
+// refuse is like fail, for a message that is complete without the general text of the code.
+func refuse(code int, format string, args ...any) *Error {
+	e := fail(code, format, args...)
+	e.isComplete = true
 	return e
 }
 

@@ -260,7 +260,7 @@ func (j *Jobs) Retry(ctx context.Context, id uint64) (uint64, error) {
 		return 0, err
 	}
 	if v.ID != id && v.State == Succeeded && v.RetriedBy == 0 {
-		return 0, fail(ErrState.Code, "task %d has already been retried, and has succeeded as task %d; to run it once more, "+
+		return 0, refuse(ErrState.Code, "task %d has already been retried, and has succeeded as task %d; to run it once more, "+
 			"retry task %d", id, v.ID, v.ID).because("task_succeeded")
 	}
 	r, err := j.ask(ctx, askRetry, func(w *writer) { w.u64(v.ID) })
@@ -293,7 +293,7 @@ func explainFinished(err error, task Info, action string) error {
 	if task.State < Succeeded && refusal.Reason != "task_finished" {
 		return err
 	}
-	return fail(ErrState.Code, "task %d has already finished, so it cannot be %s", task.ID, action).because("task_finished")
+	return refuse(ErrState.Code, "task %d has already finished, so it cannot be %s", task.ID, action).because("task_finished")
 }
 
 // Remove deletes a finished task with its result and output, like "dtss rm". Its retries stay, and its Key stays in use.

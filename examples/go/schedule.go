@@ -59,7 +59,7 @@ func (j *Jobs) Schedule(ctx context.Context, s Schedule) error {
 	if !isNamed {
 		earlier, exists := j.schedules.LoadOrStore(s.Name, definition)
 		if earlier != definition {
-			return fail(ErrConflict.Code, "Schedule: a second schedule of the task %q would replace the first; give it its own "+
+			return refuse(ErrConflict.Code, "Schedule: a second schedule of the task %q would replace the first; give it its own "+
 				"Name, or set Name to %q to replace the first", s.Name, s.Name)
 		}
 		isFirst = !exists

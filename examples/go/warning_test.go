@@ -37,9 +37,9 @@ func TestWarningsAboutRequests(t *testing.T) {
 	if err := limited(2, false, "typo"); !errors.Is(err, ErrInvalid) {
 		t.Error(err)
 	}
-	expect(j.Schedule(ctx, Schedule{When: "1 * * * *", Task: Task{Name: "s"}}))
-	expect(j.Schedule(ctx, Schedule{When: "2 * * * *", Task: Task{Name: "s"}}))
-	expect(j.Schedule(ctx, Schedule{When: "1 * * * *", Task: Task{Name: "s"}}))
+	expect(j.Schedule(ctx, Schedule{Name: "s", When: "1 * * * *", Task: Task{Name: "s"}}))
+	expect(j.Schedule(ctx, Schedule{Name: "s", When: "2 * * * *", Task: Task{Name: "s"}}))
+	expect(j.Schedule(ctx, Schedule{Name: "s", When: "1 * * * *", Task: Task{Name: "s"}}))
 }
 
 func TestScheduleWithoutZone(t *testing.T) {

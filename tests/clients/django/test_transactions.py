@@ -105,7 +105,8 @@ def test_a_transaction_on_another_database_is_not_ignored(project):
 @pytest.mark.parametrize("setting, message", [
     ("del DTSS", "expected a dict with a path"), ("DTSS['ON_COMMIT'] = True", "unknown key"),
     ("DTSS['on_commit'] = 'no'", "expected True or False"), ("DTSS['database'] = 'x'", "not in DATABASES"),
-    ("DTSS['path'] = 'redis://x'", "expected a file path")])
+    ("DTSS['path'] = 'redis://x'", "expected a file path"), ("DTSS['path'] = None", "that setting is missing"),
+    ("DTSS['path'] = 'jobs:8080'", "has no scheme")])
 def test_a_wrong_setting_is_reported_at_startup(project, setting, message):
     project.configure(setting)
     assert message in project.python("manage.py", "check", status=1)
