@@ -31,8 +31,8 @@ class Hidden {
   }
 }
 
-const TYPES = ["int", "huge", "float", "text", "bytes", "decimal", "time", "times", "duration", "set", "record", "wider", "hidden",
-  "untyped"];
+const TYPES = ["int", "huge", "float", "text", "bytes", "decimal", "time", "times", "duration", "set", "record", "wider",
+  "hidden", "untyped"];
 const dtss = new Client({ url: process.argv[2].replace("dtss:", "http:") });
 
 function build(description: Description, type = ""): unknown {
