@@ -212,11 +212,13 @@ class Task(Generic[P, R]):
         return self.queue._insert(tx, made, lambda: self._submit(self._linked(made, call, group), is_committed=True))
 
     def _linked(self, made: Any, call: Packed, group: Optional[str]) -> Any:
-        """Complete the result of _row_spec() once its dependencies have IDs. Job.ref may have added a label."""
+        """Complete the result of _row_spec() once its dependencies have IDs. It may have got a label or a new deadline."""
         if not made.refs:
             return made
         linked = self._specs([call], group)
         linked[0].labels, linked[0].label_count = made[0].labels, made[0].label_count
+        linked[0].headers, linked[0].header_count = made[0].headers, made[0].header_count
+        linked[0].start_deadline_ms = made[0].start_deadline_ms
         return linked
 
     def _row_spec(self, call: Packed, group: Optional[str], ref_of: Callable[[Any], Optional[str]]) -> Any:

@@ -206,7 +206,7 @@ def test_a_deadline_counts_from_the_submission(atomic_project, on_commit):
         with transaction.atomic():
             first = note.submit("first")
             jobs = [note.options(expires=0.5, **more).submit("late")
-                    for more in ({}, {"key": "a"})]
+                    for more in ({}, {"key": "a"}, {"after": [first]}, {"key": "b", "after": [first]})]
             time.sleep(0.5)
         work()
         for job in jobs:
