@@ -350,8 +350,8 @@ class Attempt:
             self._was_async = isinstance(error, asyncio.CancelledError)
             return Outcome(cause=c.DTSS_CAUSE_CANCEL, trace=trace_of(error))
         if isinstance(error, _Declined) and self._task.queue.path is not None:  # In memory there is no other code.
-            self._task.shape.log_once("", "declined", f"job {self.job} waits for a worker with other code: {error} "
-                                                      "(logged once for each task; dtss why explains the other jobs)")
+            # This is ordinary during a deploy, and `dtss why` has the reason.
+            log.info("job %d (%s) waits for a worker with other code: %s", self.job, self._task.name, error)
             return DECLINED._replace(detail=str(error))
         if isinstance(error, Outage) or (isinstance(error, Refused) and error._is_outage()
                                          and not self._uses_other_store):

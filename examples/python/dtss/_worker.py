@@ -34,6 +34,7 @@ SURVEY_S = 0.1  # how often awaited jobs are checked
 SPARE_S = 10.0  # A lane that was started for a lent slot ends after this time without a job.
 STUCK_S = 2.0  # A stopping worker reports a wait that has lasted this long.
 GRACE_S = 5.0  # for a job to stop; for a child process, unless the scheduler's kill_grace_ms is shorter
+RESTART_S = 5.0  # A scheduler that is back within this time has only restarted, which needs no warning.
 DOUBT_S = 2.0  # after a signal has killed a job's subprocess, for a shutdown to reach the worker too
 NOTES_MAX = 100  # lines per attempt
 COROUTINE_ENDED = "; its coroutine has ended, but any call that it started with asyncio.to_thread() runs to its end"
@@ -410,12 +411,14 @@ class Worker:
 
     def _report_link(self) -> None:
         """The worker keeps reconnecting, so an expired certificate or a revoked token would otherwise go unnoticed."""
-        last = ""
+        reported, connected_at = "", time.monotonic()
         while not self.stop.wait(SLOW_S):
             problem = self.hub.link_problem()
-            if problem and problem != last:
+            if not problem:
+                reported, connected_at = "", time.monotonic()
+            elif problem != reported and time.monotonic() - connected_at >= RESTART_S:
                 log.warning("dtss: cannot connect: %s; retrying", problem)
-            last = problem
+                reported = problem
 
     def _retag(self) -> None:
         if self._routes.tags is not self._tags:

@@ -98,7 +98,7 @@ def test_an_old_worker_declines_a_job_that_sets_a_new_field(place, on_file, pyda
     assert "succeeded" not in [job.state for job in jobs]
     place.until(lambda: all("has no field dry_run" in place.dtss("show", str(job.id)) for job in jobs))
     old.terminate()
-    assert 'extra="ignore"' in old.communicate(timeout=30)[1]
+    assert old.communicate(timeout=30)[1] == "" and 'extra="ignore"' in place.dtss("show", str(jobs[0].id))
     assert [(finish(job), codes(job)) for job in jobs] == [("new", [])] * 2
 
 

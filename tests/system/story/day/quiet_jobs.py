@@ -7,8 +7,8 @@ import os
 import re
 import shutil
 import sys
-import time
 from pathlib import Path
+from typing import Any
 
 from harness import BUILD, SOURCE, Process, Scheduler, cleanup, require, same, until
 
@@ -16,7 +16,11 @@ APPLICATION = Path(__file__).resolve().parent / "store"
 WARNING = re.compile(r"warning|\berror\b|traceback", re.I)
 # These are the jobs' own failures, and true reports about the machine that runs the test.
 EXPECTED = re.compile("the bank is busy|stalled or was suspended|the limit on open files")
-WATCH_S = 5  # An old worker looks at the ready jobs every second, and reports one that is stuck after three.
+NEW_JOBS = """
+from store import Address, q, refund, verify
+refund.submit(1, dry_run=True), verify.submit(Address("High Street", floor=3))
+q.run_schedule("store.purge"), q.run_schedule("store.report-2")
+"""
 
 
 def build_go_program() -> None:
@@ -39,55 +43,67 @@ class Day:
     def create_token(self, name: str, role: str, *options: str) -> str:
         return self.server.dtss("token", "create", name, "--role", role, *options).strip()
 
-    def python(self, token: str, version: int, *arguments: str) -> Process:
+    def start(self, log: str, token: str, version: int, *command: str) -> Process:
         environment = {**self.environment, "DTSS_TOKEN": self.tokens[token], "VERSION": str(version)}
-        return cleanup.spawn(sys.executable, *arguments, env=environment, log="python")
+        return cleanup.spawn(*command, env=environment, log=log)
 
-    def go(self, token: str, argument: str) -> Process:
-        return cleanup.spawn("./parcels", argument, env={**self.environment, "DTSS_TOKEN": self.tokens[token]}, log="go")
+    def python(self, token: str, version: int, *arguments: str) -> Process:
+        return self.start("python", token, version, sys.executable, *arguments)
+
+    def go(self, token: str, version: int, argument: str) -> Process:
+        return self.start("go", token, version, "./parcels", argument)
+
+    def declare_schedules(self, version: int) -> None:
+        self.python("web", version, "-m", "dtss", "declare", "store:q").finish()
 
     def start_workers(self, version: int, option: str) -> list[Process]:
-        self.python("web", version, "-m", "dtss", "declare", "store:q").finish()
         count = len(self.online_workers())
-        workers = [self.python("python", version, "-m", "dtss", "work", "store:q", option, "2"), self.go("go", "work")]
+        workers = [self.python("python", version, "-m", "dtss", "work", "store:q", option, "2"),
+                   self.go("go", version, "work")]
         until(lambda: len(self.online_workers()) == count + 2, "the workers are online")
         return workers
 
     def online_workers(self) -> list[str]:
         return [worker["name"] for worker in self.server.call("/workers")["workers"] if worker["status"] == "online"]
 
+    def tasks(self, query: str = "") -> list[dict[str, Any]]:
+        return list(self.server.call(f"/tasks?limit=1000{query}")["tasks"])
+
     def take_orders(self, version: int, number: int) -> None:
-        for client in self.python("web", version, f"{APPLICATION}/client.py", str(number)), self.go("web", str(number)):
-            client.finish()
+        python = self.python("web", version, f"{APPLICATION}/client.py", str(number))
+        self.go("web", version, str(number)).finish()
+        python.finish()
         until(Path(f"label-{number}").exists, "the job of Go's transaction has run")
 
-    def let_old_workers_see_new_jobs(self) -> None:
-        """The jobs of the new code stay ready, as they do behind a backlog."""
-        self.server.dtss("queue", "pause", "store")
-        submit = "from store import *; refund.submit(1, dry_run=True); q.run_schedule('store.purge')"
-        self.python("web", 2, "-c", submit).finish()
-        time.sleep(WATCH_S)
-        self.server.dtss("queue", "resume", "store")
+    def deploy_producers(self) -> None:
+        """Only the old workers are running, so they see the jobs of the new code, and decline two of them."""
+        self.declare_schedules(2)
+        self.python("web", 2, "-c", NEW_JOBS).finish()
+        self.go("web", 2, "express").finish()
+        for name in "store.verify", "weigh":
+            task = self.tasks(f"&name={name}")[0]["id"]
+            until(lambda: "field" in self.server.dtss("show", task), f"an old worker has declined {name}")
 
 
 def main() -> None:
     build_go_program()
     day = Day(sys.argv[1])
+    day.declare_schedules(1)
     old = day.start_workers(1, "--threads")
     day.take_orders(1, 1)
+    day.deploy_producers()
     new = day.start_workers(2, "--processes")
-    day.let_old_workers_see_new_jobs()
     day.take_orders(2, 2)
     for worker in old:
         worker.stop()
     day.server.stop()
     day.server.start()
     day.take_orders(2, 3)
+    until(lambda: {task["state"] for task in day.tasks()} == {"succeeded", "cancelled"}, "all jobs have finished")
     for worker in new:
         worker.stop()
 
     same(day.server.dtss("ls", "--warnings"), "")
-    same({task["state"] for task in day.server.call("/tasks?limit=1000")["tasks"]}, {"succeeded", "cancelled"})
     day.server.stop()
     lines = [line for name in ("dtssd.log", "python.log") for line in Path(name).read_text().splitlines()]
     warnings = [line for line in lines if WARNING.search(line) and not EXPECTED.search(line)]

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 
-// The Go jobs of an online store. Usage: parcels work | parcels NUMBER, which submits orders.
+// The Go jobs of an online store. Usage: parcels work | parcels express | parcels NUMBER, which submits orders.
+// VERSION=2 adds a field.
 package main
 
 import (
@@ -19,6 +20,11 @@ import (
 )
 
 type Parcel struct{ Order string }
+
+type ParcelV2 struct {
+	Order   string
+	Express bool
+}
 
 var (
 	jobs     *dtss.Jobs
@@ -40,6 +46,8 @@ var (
 		<-ctx.Done()
 		return false, ctx.Err()
 	})
+	weigh   = dtss.Define(dtss.Task{Name: "weigh", Queue: "parcels"}, func(context.Context, Parcel) (int, error) { return 1, nil })
+	weighV2 = dtss.Define(dtss.Task{Name: "weigh", Queue: "parcels"}, func(context.Context, ParcelV2) (int, error) { return 2, nil })
 )
 
 func must[V any](value V, err error) V {
@@ -67,18 +75,28 @@ func submitOrders(ctx context.Context, parcel Parcel) {
 	must(jobs.Result(ctx, must(jobs.RunSchedule(ctx, "label"))))
 }
 
+func work(ctx context.Context) {
+	names := dtss.Names{"label": label.Handle, "ship": ship.Handle, "track": track.Handle, "weigh": weigh.Handle}
+	if os.Getenv("VERSION") == "2" {
+		names["weigh"] = weighV2.Handle
+	}
+	if err := jobs.Work(ctx, 2, names.Handle); !errors.Is(err, context.Canceled) {
+		log.Fatal(err)
+	}
+}
+
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
 	defer stop()
 	database = must(sql.Open("postgres", os.Getenv("DATABASE")+" sslmode=disable"))
 	jobs = must(dtss.Options{Queues: []string{"parcels", "labels"}}.Open(ctx, os.Getenv("QUEUE")))
 	defer jobs.Close()
-	if os.Args[1] != "work" {
+	switch os.Args[1] {
+	case "work":
+		work(ctx)
+	case "express":
+		must(weighV2.Submit(ctx, jobs, ParcelV2{"express", true}))
+	default:
 		submitOrders(ctx, Parcel{os.Args[1]})
-		return
-	}
-	err := jobs.Work(ctx, 2, dtss.Names{"label": label.Handle, "ship": ship.Handle, "track": track.Handle}.Handle)
-	if !errors.Is(err, context.Canceled) {
-		log.Fatal(err)
 	}
 }

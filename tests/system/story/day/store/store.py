@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: MIT
-"""The Python jobs of an online store. VERSION=2 adds a field and two schedules."""
+"""The Python jobs of an online store. VERSION=2 adds a parameter, a field and two schedules."""
 import logging
 import os
 import time
+from dataclasses import dataclass
 from pathlib import Path
 
 import dtss
@@ -11,6 +12,19 @@ import psycopg
 logging.basicConfig(level=logging.INFO)
 q = dtss.open(os.environ["QUEUE"], queue="store")
 YEARLY = "0 0 1 1 *"
+IS_NEW = os.environ["VERSION"] == "2"
+
+
+@dataclass
+class Address:
+    street: str
+    if IS_NEW:
+        floor: int = 0
+
+
+@q.task
+def verify(address: Address):
+    pass
 
 
 @q.every(YEARLY, tz="UTC")
@@ -46,7 +60,7 @@ def export():
         time.sleep(0.01)
 
 
-if os.environ.get("VERSION") == "2":
+if IS_NEW:
     @q.task
     def refund(order: int, dry_run: bool = False):
         return dry_run
