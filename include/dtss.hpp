@@ -428,6 +428,15 @@ inline std::string prefetch_tag(int count)
 {
 	return count > 0 ? DTSS_TAG_PREFETCH + std::to_string(count) : DTSS_TAG_PREFETCH_AUTO;
 }
+
+/* Whether a task has marked its result as one that no reader can restore; see dtss_results(7). */
+inline bool is_lost_result(const std::string &result)
+{
+	const std::string end = "\t \t";
+
+	return result.size() > end.size() && result[0] == '\xff' &&
+	       result.compare(result.size() - end.size(), end.size(), end) == 0;
+}
 } /* namespace packed */
 
 /* Returns the payload with replace(id, is_whole_payload) in place of each reference. */
@@ -3108,6 +3117,10 @@ class node
 			const task_info input = why ? task_info() : reader->input_of(a.spec(), id, why);
 
 			a.inputs_.push_back(why ? std::string() : reader->result_of(input, why));
+			const std::string &result = a.inputs_.back();
+
+			if (detail::packed::is_lost_result(result))
+				why.set(DTSS_E_STATE, result.substr(1, result.find_first_of("\n\t") - 1));
 			std::string text = detail::replacement(a.inputs_.back(), whole, is_json);
 
 			size += text.size();

@@ -26,12 +26,12 @@ static inline int packed_host_has_directory(uint64_t host, uint64_t directory)
 	return host == packed_host(host, directory);
 }
 
-/* A result that ends with this mark and is not JSON cannot be restored; see dtss_results(7). */
-static inline int packed_result_has_lost_mark(const char *result, size_t len)
+/* Whether a task has marked its result as one that no reader can restore; see dtss_results(7). */
+static inline int packed_result_is_lost(const char *result, size_t len)
 {
-	static const char mark[] = "\t \t";
+	static const char end[] = "\t \t";
 
-	return len >= strlen(mark) && memcmp(result + len - strlen(mark), mark, strlen(mark)) == 0;
+	return len > strlen(end) && result[0] == '\xff' && memcmp(result + len - strlen(end), end, strlen(end)) == 0;
 }
 
 static inline int packed_tag_is_prefetch(const char *tag)

@@ -4,7 +4,6 @@ package dtss
 
 import (
 	"bytes"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"regexp"
@@ -18,7 +17,7 @@ import (
 //	err      a circumstance above every errno value, or packedDelay with flags and the delay
 //	detail   image_digest=DIGEST; usage=PEAKKiB,CPUms,DURATIONms; warn=CODE(ARGUMENT); MESSAGE, with any of these parts
 //	tags     dtss:prefetch:COUNT, dtss:queue:NAME, and dtss:queue+QUEUE.PART:TEXT for each part of a long name
-//	result   lostMark after a text that is not JSON
+//	result   lostStart, the reason why it cannot be restored, and lostEnd
 
 type circumstance int
 
@@ -136,24 +135,24 @@ func onlyQueueTags(tags []string) bool {
 
 var escapedStart = regexp.MustCompile(`"\\u00[2-7][0-9a-f][A-Za-z0-9+/=]+"`)
 
-// lostMark ends a result that no reader can restore, if the result is not JSON; see dtss_results(7).
-const lostMark = "\t \t"
+// These enclose a result that no reader can restore; see dtss_results(7). It is not UTF-8, so no reader takes it for a string.
+const lostStart, lostEnd = "\xff", "\t \t"
 
 // lostResult returns such a result. Its first line is the problem, and the incomplete JSON follows if there is room.
 func lostResult(problem error, text []byte) []byte {
-	result := []byte("the result cannot be restored: " + strings.ToValidUTF8(problem.Error(), "?") + "\n")
-	if len(result)+len(text)+len(lostMark) <= resultMax {
+	result := []byte(lostStart + "the result cannot be restored: " + strings.ToValidUTF8(problem.Error(), "?") + "\n")
+	if len(result)+len(text)+len(lostEnd) <= resultMax {
 		result = append(result, text...)
 	}
-	return append(result, lostMark...)
+	return append(result, lostEnd...)
 }
 
 // lossIn returns the problem of a result that no reader can restore, or nil for any other result.
 func lossIn(result []byte) error {
-	if !bytes.HasSuffix(result, []byte(lostMark)) || json.Valid(result) {
+	if !bytes.HasPrefix(result, []byte(lostStart)) || !bytes.HasSuffix(result, []byte(lostEnd)) {
 		return nil
 	}
-	problem, _, _ := bytes.Cut(bytes.TrimSpace(result), []byte("\n"))
+	problem, _, _ := bytes.Cut(bytes.TrimSpace(result[len(lostStart):]), []byte("\n"))
 	return errors.New(string(problem))
 }
 

@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include "common/packed.h"
 #include "dtssd/api/job.h"
 #include "dtssd/auth/auth.h"
 #include "dtssd/http/relay.h"
@@ -322,7 +323,7 @@ static int has_lost_input(const struct delivery *d, const struct dtss_task_spec 
 	while (at && reference_next(spec, &at, &id)) {
 		const struct text *result = &input_find(d, id, d->input_count)->result.text;
 
-		if (result->len > 1 && splice_is_lost(result->bytes, result->len - 1))
+		if (result->len > 1 && packed_result_is_lost(result->bytes, result->len - 1))
 			return 1;
 	}
 	return 0;

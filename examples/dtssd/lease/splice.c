@@ -4,7 +4,6 @@
 
 #include <stdio.h>
 #include <string.h>
-#include "common/packed.h"
 
 #define BLANKS " \t\r\n"
 #define DIGITS "0123456789"
@@ -123,11 +122,6 @@ int splice_is_json(const char *bytes, size_t len)
 	text_fini(&stack);
 	(void)take_many(&s, BLANKS);
 	return failed ? -1 : has_value && s.at == s.end;
-}
-
-int splice_is_lost(const char *result, size_t len)
-{
-	return packed_result_has_lost_mark(result, len) && splice_is_json(result, len) == 0;
 }
 
 void splice_value(struct text *payload, const char *result, size_t len)

@@ -11,9 +11,6 @@
  */
 int splice_is_json(const char *bytes, size_t len);
 
-/* Returns 1 if the task has marked its result as one that no reader can restore, and otherwise 0; see dtss_results(7). */
-int splice_is_lost(const char *result, size_t len);
-
 /* Appends a result as exactly one value: unchanged if it is JSON, and otherwise as a string with the same bytes. */
 void splice_value(struct text *payload, const char *result, size_t len);
 

@@ -287,6 +287,9 @@ def _check_size(size: int) -> None:
 
 def _spliced(payload: bytes, results: Dict[bytes, Any]) -> bytes:
     """Return the payload with the results in place of the references. Quoting can make a result longer."""
+    for id, result in results.items():
+        if result and (reason := _packed.why_lost(result)):
+            raise Error(f"the result of job {int(id)}: {reason}")
     texts = _splice.replacements(payload, results)
     _check_size(len(payload) + sum(len(texts[found[1]]) - len(found[0]) for found in REFERENCE.finditer(payload)))
     return REFERENCE.sub(lambda found: texts[found[1]], payload)
@@ -346,6 +349,8 @@ def _input(task: Task[Any, Any], name: str, result: Any, producer: Callable[[], 
         return result or None, Conversion.NONE
     if reason := _packed.why_lost(result):
         raise Error(f"{task.name}: argument {name}: {reason}")
+    if has_types and _splice.resembles_base64(result) and task.shape.names_a_class(name, lambda kind: kind is bytes):
+        raise Error(f"{task.name}: argument {name} is a result that is text, not Base64 in JSON; annotate it as str")
     result = _splice.for_loads(result)
     if not _is_converted(result) and (not has_types or producer().name in task.queue.tasks):
         return Returned(from_json(result), Origin.EXACT), Conversion.NONE

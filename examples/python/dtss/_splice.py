@@ -6,6 +6,7 @@ from typing import Mapping, Optional
 
 REFERENCE = re.compile(rb'\{"\$job":([1-9][0-9]{0,18})\}')
 _SPECIAL = re.compile(rb'["\\\x00-\x1f]')
+_BASE64 = re.compile(rb"(?:[A-Za-z0-9+/=]{4})+")
 _parse = json.JSONDecoder(parse_int=str).decode  # int() limits the number of digits.
 
 
@@ -20,6 +21,11 @@ def _is_json(text: bytes) -> bool:
 
 def _quote(text: bytes) -> bytes:
     return b'"%s"' % _SPECIAL.sub(lambda found: b"\\u%04x" % found[0][0], text)
+
+
+def resembles_base64(result: bytes) -> bool:
+    """Whether a result is not JSON, and its string would be mistaken for the JSON form of other bytes."""
+    return bool(_BASE64.fullmatch(result)) and not _is_json(result)
 
 
 def for_loads(result: bytes) -> bytes:

@@ -208,7 +208,8 @@ def is_json_form(sent: Description, got: Description) -> bool:
         time = (EPOCH + int(content[0]) * MICROSECOND).astimezone(timezone(timedelta(seconds=content[1])))
         return without_padding(form.removesuffix(f"[{content[2]}]")) == without_padding(time.isoformat())
     if tag == "bytes":
-        return form == base64.b64encode(bytes.fromhex(content)).decode()
+        data = bytes.fromhex(content)  # As a whole result of TypeScript, they are raw, and in a chain they become text.
+        return form.encode() in (base64.b64encode(data), data)
     return form == content and (tag == "decimal" or (tag == "float" and not math.isfinite(float(content))))
 
 

@@ -177,6 +177,12 @@ inline void splicing(dtss::node &jobs, const std::string &)
 			check(percent_decoded(payload), percent_decoded(result), percent_decoded(expected));
 	check("[{\"$job\":1}]", deep, "[" + deep + "]");
 	check("[{\"$job\":1}]", deep + ",1", "[\"" + deep + ",1\"]");
+	dtss::task reader("echo");
+	dtss::problem why;
+
+	reader.payload = "[" + reader.input(jobs.submit({ "echo", "\377cents would be lost\n{}\t \t" })) + "]";
+	if (!jobs.result(jobs.submit(reader), why).empty() || why.text.find("cents would be lost") == std::string::npos)
+		std::cout << "a result that cannot be restored gave: " << why.text << "\n";
 	std::cout << (file.eof() ? "checked\n" : "cannot read the vectors\n");
 }
 

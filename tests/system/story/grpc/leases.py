@@ -427,7 +427,7 @@ def a_result_fills_exactly_one_value():
             same(base64.b64decode(lease["args_base64"]), expected)
         act(server, lease, "complete")
     source = submit(server)
-    act(server, one(server), "complete", result_base64=base64.b64encode(b"it cannot be restored\t \t").decode())
+    act(server, one(server), "complete", result_base64=base64.b64encode(b"\xffit cannot be restored\t \t").decode())
     reader = submit(server, args=[{"$job": source}], after=[source], tags=["dtss:inputs"])
     follower = submit(server, after=[source])
     same(one(server, max=2)["id"], follower)
