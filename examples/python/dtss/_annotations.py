@@ -117,6 +117,8 @@ def extra_of(kind: Any) -> str:
         config = getattr(kind, "__pydantic_config__", None)
     elif hasattr(kind, "model_config"):
         config = kind.model_config
-    else:
+    elif kind.__config__.extra != "ignore":
+        return str(kind.__config__.extra.value)
+    else:  # In Pydantic 1, only a class Config tells an explicit "ignore" from the default.
         config = {"extra": getattr(kind.Config, "extra", "")} if kind.Config.__name__ != "BaseConfig" else {}
     return (config.get("extra") or "") if isinstance(config, dict) else ""

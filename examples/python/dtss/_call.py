@@ -500,7 +500,7 @@ class Shape:
         try:
             data = _zones.attached(_convert.encode(value))
             text = _encode(data).encode()
-            parsed = _packed.loads(text + _packed.suffix_for(data))
+            parsed = _packed.reloaded(data)
         except Exception as error:
             problem = f"{what} is not a JSON value and cannot be converted: {error}"
             if _loss.has_undone_work(value):

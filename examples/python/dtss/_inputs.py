@@ -22,7 +22,7 @@ from typing import TYPE_CHECKING, Any, Callable, Dict, Iterator, List, NamedTupl
 from . import _declared as c
 from . import _equality, _foreign, _json, _order, _packed, _read_ahead, _results, _splice, _zones
 from ._annotations import is_model
-from ._call import RawShape, Shape, from_json, to_json, unchecked
+from ._call import RawShape, Shape, from_json, is_json, to_json, unchecked
 from ._control import Fatal
 from ._convert import Origin, Returned, encode, needs_conversion, untyped
 from ._exceptions import Error, Outage, Refused
@@ -320,7 +320,7 @@ def _as_returned(task: Task[Any, Any], name: str, producer: Producer, result: by
     if shape is not None and not (names_types and (is_inexact or (remote and "return" not in shape.typed))):
         try:
             value = shape.unpack_result(result, remote)
-            return Returned(value, Origin.EXACT, is_whole=not _json.is_plain(value))
+            return Returned(value, Origin.EXACT, is_whole=not (_json.is_plain(value) and is_json(value)))
         except Error as error:
             if not (is_inexact or (remote and names_types)):
                 raise type(error)(f"{subject}: {error}") from None

@@ -11,7 +11,7 @@ from typing import Any
 from . import _equality, _zones
 from ._annotations import is_exact
 from ._convert import Origin, Returned, decode, encode, is_json_of, is_record
-from ._packed import Form
+from ._packed import Form, reloaded
 
 FIX = "return a value that has exactly the annotated types, and no secret or excluded field"
 
@@ -37,7 +37,7 @@ def _check_records(value: Any) -> None:
             _check_records(member)
         return
     try:
-        copy = decode(_zones.attached(encode(value)), kind)
+        copy = decode(reloaded(_zones.attached(encode(value))), kind)
     except Exception:  # A reader with this class gets the same error, and the JSON may be meant for another reader.
         if any(hasattr(type(part), "get_secret_value") for part in _equality.parts_in(value)):
             raise ValueError(f"a secret in its {kind.__name__} would be masked; {FIX}") from None

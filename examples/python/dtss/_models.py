@@ -161,12 +161,11 @@ def _with_zones(value: Any, data: Any) -> Any:
     elif _has_fields(value, data):
         for key, item in _places(value, data):
             object.__setattr__(value, names_of(kind)[key], _with_zones(item, data[key]))
-    elif isinstance(value, dict) and isinstance(data, dict):
+    elif isinstance(value, dict) and isinstance(data, dict) and len(value) <= len(data):
         items = [(_with_zones(key, text), _with_zones(item, data.get(key, data[text])))
                  for (key, item), text in zip(value.items(), data)]
-        for key, item in items:
-            value.pop(key, None)  # The dict would keep an equal key that lacks the zone.
-            value[key] = item
+        value.clear()  # The dict would keep an equal key that lacks the zone.
+        value.update(items)
     elif isinstance(value, (list, tuple)) and isinstance(data, list) and len(value) == len(data):
         return getattr(kind, "_make", kind)(map(_with_zones, value, data))
     return value

@@ -95,6 +95,11 @@ def loads(text: bytes, header: Optional[str] = None) -> Any:
     return _with_unset(data, iter(found[1].decode())) if found else data
 
 
+def reloaded(data: Any) -> Any:
+    """Return the data as a reader gets it from its JSON and trailer."""
+    return loads(json.dumps(data).encode() + suffix_for(data))
+
+
 def key_marks(payload: bytes) -> bytes:
     """Return the white space that makes a unique key depend on the unset fields. The payload has its trailer."""
     return payload[len(payload.rstrip()):] + b"\n"

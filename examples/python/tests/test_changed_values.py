@@ -108,8 +108,12 @@ def kinds_of_order(pydantic, **config):
     for kind in kinds:
         kind.__pydantic_config__ = config
 
-    class Order(pydantic.BaseModel, **config):
+    class Order(pydantic.BaseModel):
         amount: int
+        if pydantic.VERSION.startswith("1."):
+            Config = type("Config", (), config)
+        else:
+            model_config = config
     return [*kinds, Order]
 
 
@@ -291,6 +295,7 @@ def test_a_chain_whose_annotations_conflict_is_refused(memory):
     with pytest.raises(dtss.Error, match="argument value is the result of produce0, which returns Decimal, not str"):
         taking(memory, str).submit(first)
     fails(taking(memory, List[str]).submit([first]), "Decimal becomes str")
+    fails(taking(memory, Dict[str, int]).submit(returning(memory, Dict[int, int], {1: 1}).submit()), "int becomes str")
 
 
 def test_a_result_is_not_read_as_another_class(memory):

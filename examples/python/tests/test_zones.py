@@ -44,6 +44,14 @@ def test_the_datetimes_of_a_model_keep_their_zones(memory, pydantic):
         assert got.utc.tzinfo.utcoffset(None) == timedelta(0)
 
 
+def test_the_keys_of_a_dict_in_a_model_keep_their_zones(memory, pydantic):
+    if pydantic.VERSION.startswith("1."):
+        pytest.skip("Pydantic 1 cannot write such keys")
+    Series = pydantic.create_model("Series", prices=(Dict[datetime, int], ...))
+    for got in arrivals(memory, Series, Series(prices={EVE: 1, REPEATED: 2})):
+        assert exact(list(got.prices.items())) == exact([(EVE, 1), (REPEATED, 2)])
+
+
 def test_a_replayed_step_and_a_result_without_an_annotation_keep_the_zone(memory):
     assert finish(replaying(memory, datetime, EVE, datetime).submit()) == repr(EVE)
     first = returning(memory, Any, EVE).submit()

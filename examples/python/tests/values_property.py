@@ -63,7 +63,7 @@ def model(a, b, feature):
     field = {"alias": {"alias": "B"}, "excluded": {"exclude": True}, "written alias": {"serialization_alias": "B"}}
     if feature == "secret":
         b = Kind(pydantic.SecretStr, TEXT.values.map(pydantic.SecretStr))
-    made = type("Model", (pydantic.BaseModel,), {
+    made = type("Excluding" if feature == "excluded" else "Model", (pydantic.BaseModel,), {
         "__module__": __name__, "__annotations__": {"a": a.annotation, "b": Optional[b.annotation], "id": UUID},
         "b": pydantic.Field(None, **field.get(feature, {})), "id": pydantic.Field(default_factory=uuid4),
         "_note": pydantic.PrivateAttr(0)})
@@ -106,7 +106,8 @@ def observe(value, is_typed):
     """
     name = type(value).__name__
     if isinstance(value, pydantic.BaseModel):
-        seen = [dict(value), value.__fields_set__ if V1 else value.model_fields_set]
+        given = value.__fields_set__ if V1 else value.model_fields_set
+        seen = [dict(value), given - {"b"} if name == "Excluding" else given]
     elif dataclasses.is_dataclass(value):
         seen = [value.a, value.b]
     elif isinstance(value, pydantic.SecretStr):

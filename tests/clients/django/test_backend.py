@@ -44,7 +44,7 @@ def tasks(project):
     project.write("shop/tasks.py", TASKS)
 
 
-@pytest.mark.parametrize("store", ["None", "'jobs.db'"])
+@pytest.mark.parametrize("store", ["':memory:'", "'jobs.db'"])
 def test_results(project, store):
     project.configure(f"DTSS['path'] = {store}")
     project.run("""
@@ -65,7 +65,26 @@ def test_results(project, store):
     """)
 
 
-@pytest.mark.parametrize("store", ["None", "'jobs.db'"])
+def test_a_value_is_normalized_as_django_does_or_refused(project):
+    project.write("shop/tasks.py", TASKS + """
+    import decimal, typing
+
+    @task
+    def pay(order: typing.TypedDict("Order", {"cents": int}), fee: decimal.Decimal = None) -> decimal.Decimal:
+        return order["cents"], fee
+    """)
+    project.run("""
+        result = pay.enqueue({"cents": (5,)}, b"0.10")
+        work()
+        assert pay.get_result(result.id).return_value == [[5], "0.10"]
+        with pytest.raises(dtss.Error, match="argument order: Order has no field dry_run"):
+            pay.enqueue({"cents": 5, "dry_run": True})
+        with pytest.raises(dtss.Error, match="argument first .* no type annotation"):
+            echo.enqueue(float("nan"))
+    """)
+
+
+@pytest.mark.parametrize("store", ["':memory:'", "'jobs.db'"])
 def test_dicts_keep_keys_that_are_not_strings(project, store):
     project.configure(f"DTSS['path'] = {store}")
     project.run("""

@@ -91,9 +91,9 @@ def test_the_setting_strict_makes_jobs_strict(project):
     project.configure("DTSS['strict'] = True")
     project.write("shop/tasks.py", COUNT)
     project.run("""
-        job = q.task(name="mean")(lambda: float("nan")).submit()
+        job = q.task(name="warns")(lambda: dtss.current().warn("value_changed")).submit()
         q.work(until_idle=True)
-        assert "would change" in job.info().error
+        assert job.info().reason == "strict"
     """)
 
 
