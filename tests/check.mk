@@ -221,7 +221,7 @@ check-values: python $(BUILD)/supervise
 		PYDANTIC="pydantic $$([ $$version = 3.14 ] || echo pydantic.v1)" VALUES_SEED=$(or $(SEED),1) \
 		VALUES_EXAMPLES=$(or $(ROUNDS),60) PYTHONPATH=$(or $(VALUES_PACKAGE),$$DTSS_PYTHON) $(supervise) $$python -B -m pytest \
 			-q -p no:cacheprovider --tb=short $(addprefix examples/python/tests/,test_values.py test_released_values.py \
-			test_ordinary_values.py test_changed_values.py numpy_values.py test_habits.py) \
+			test_ordinary_values.py test_changed_values.py test_zones.py numpy_values.py test_habits.py) \
 			'examples/python/tests/test_soft_timeout.py::test_the_job_gets_its_soft_timeout[computation]' \
 			$(VALUES_TESTS) || exit 1; \
 	done

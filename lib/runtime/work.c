@@ -128,7 +128,6 @@ void hub_turn_takes(struct hub *h, struct dtss_time now)
 		work->task = taken.task.v;
 		work->fence = taken.fence;
 		work->attempt = taken.attempt;
-		work->has_alternative = (uint32_t)dtss_node_work_has_alternative(h->node, taken.fence);
 		*h->work_last = work;
 		h->work_last = &work->next;
 		h->takes++;

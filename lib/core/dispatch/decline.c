@@ -15,7 +15,8 @@
  *   - It has none. The task goes to the back of the line, so that a backlog of such tasks cannot starve the others. It is then
  *     offered to the worker that declined it longest ago.
  *
- * An assignment tells its worker which of the two would follow, so a worker that could run the task with a warning can choose.
+ * compat 0.9: an assignment tells its worker which of the two would follow. That release's Python and Go workers run a task
+ * with an unknown field if it has no alternative.
  *
  * A task with a start deadline must not expire beside a worker that could have run it. Only a free worker is its alternative,
  * and it waits for a busy one only after a worker that was told of no alternative has declined it a second time.
