@@ -93,10 +93,13 @@ def drop_deleted_imports(file: Path) -> None:
 
 def run_python(file: Path) -> list[Outcome]:
     drop_deleted_imports(file)
+    limited = "\n".join(test.partition("::")[2] for test in accepted(f"^python/{re.escape(file.name)}$"))
     with tempfile.TemporaryDirectory(prefix="dtss-", dir="/tmp") as work:  # The path of a socket must be short.
         status, output = run(sys.executable, "-m", "pytest", "-q", "-p", "no:cacheprovider", "--tb=short",
-                             f"--basetemp={work}/t", f"--junitxml={work}/report.xml", file, cwd=Path(work),
-                             PYTHONPATH=os.environ["DTSS_PYTHON"], DTSS_SOURCE=str(file.parents[3]))
+                             "-p", "accepted_limit", f"--basetemp={work}/t", f"--junitxml={work}/report.xml", file,
+                             cwd=Path(work), PYTHONPATH=f"{os.environ['DTSS_PYTHON']}:{ACCEPTED.parent}",
+                             DTSS_SOURCE=str(file.parents[3]), ACCEPTED_TESTS=limited,
+                             ACCEPTED_TIMEOUT_S=str(ACCEPTED_TIMEOUT_S))
         if status not in (0, 1):  # It has collected nothing, failed to import the file, crashed or timed out.
             raise Broken(f"{file}: pytest exited with status {status}\n{output}")
         cases = ElementTree.parse(f"{work}/report.xml").iter("testcase")
