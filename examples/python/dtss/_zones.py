@@ -12,7 +12,7 @@ import itertools
 import re
 from contextlib import suppress
 from datetime import datetime, time, timezone, tzinfo
-from typing import Any, Callable, List, Tuple, Union, cast
+from typing import Any, Callable, List, Optional, Tuple, Union, cast
 
 _TIMESTAMP = r"\d{4}-\d\d-\d\dT[\d:.]+(?:Z|[+-][\d:.]+)"
 TIMESTAMP = re.compile(_TIMESTAMP)
@@ -29,17 +29,28 @@ class Zoned(str):
     zone = ""
 
 
+def _name_in_dateutil(zone: Optional[tzinfo]) -> str:
+    """Return the name of a zone from dateutil, or else "". A zone from its own database has no folder."""
+    file = re.fullmatch(r"tzfile\('(?:.*/zoneinfo/)?(\w[\w/+-]*)'\)", repr(zone))
+    return file[1] if file else ""
+
+
 def has_rules(value: Union[datetime, time]) -> bool:
     """Whether the offset of the value's zone depends on the date."""
-    return value.tzinfo is not None and value.tzinfo.utcoffset(None) is None
+    if value.tzinfo is None or value.tzinfo.utcoffset(None) is not None:
+        return False
+    # dateutil has no offset without a date even for UTC, so look its zone up.
+    if name := _name_in_dateutil(value.tzinfo):
+        with suppress(ValueError):
+            return _zone(name).utcoffset(None) is None
+    return True
 
 
 def name_of(value: Union[datetime, time]) -> str:
     """Return the name of a zone with rules from zoneinfo, pytz or dateutil, or else ""."""
     if not has_rules(value):
         return ""
-    file = re.fullmatch(r"tzfile\('.*/zoneinfo/(.+)'\)", repr(value.tzinfo))
-    return file[1] if file else getattr(value.tzinfo, "key", "") or getattr(value.tzinfo, "zone", "")
+    return _name_in_dateutil(value.tzinfo) or getattr(value.tzinfo, "key", "") or getattr(value.tzinfo, "zone", "")
 
 
 def _zone(name: str) -> tzinfo:
