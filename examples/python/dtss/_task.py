@@ -212,7 +212,7 @@ class Task(Generic[P, R]):
         return self.queue._insert(tx, made, lambda: self._submit(self._linked(made, call, group), is_committed=True))
 
     def _linked(self, made: Any, call: Packed, group: Optional[str]) -> Any:
-        """Complete the result of _row_spec() once its dependencies have IDs. It may have got a label or a new deadline."""
+        """Complete the result of _row_spec() once its dependencies have IDs. Its labels and deadline may be new."""
         if not made.refs:
             return made
         linked = self._specs([call], group)
