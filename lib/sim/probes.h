@@ -381,6 +381,8 @@
 #define SIM_PROBE_RUN_MAP(X)                                                                                           \
 	X(SIM_PROBE_RUN_TURN, "a queued workflow run started")                                                         \
 	X(SIM_PROBE_INDEX_EXPIRED, "retention removed an index after its array had ended")                             \
+	X(SIM_PROBE_CHAIN_EXPIRED, "retention removed a link of a chain that had ended")                               \
+	X(SIM_PROBE_STAND_IN_FAILED, "the stand-in for a rejected outbox row failed")                                  \
 	X(SIM_PROBE_RUN_REMOVED, "retention removed the tasks of a workflow run")                                      \
 	X(SIM_PROBE_RUN_FORGOTTEN, "retention removed the record of a workflow run")                                   \
 	X(SIM_PROBE_PRUNED, "a task was pruned from a bounded store")                                                  \

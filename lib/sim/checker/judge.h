@@ -231,6 +231,7 @@ struct judge_task {
 	uint8_t is_rerun;          /* A rerun has created it. */
 	uint8_t superseded;        /* It was removed, and its run has been rerun since. */
 	uint8_t marked, dropped, backfilled, mark_asked;
+	uint8_t is_stand_in;            /* It reports a rejected outbox row. */
 	int64_t past_ns;                /* the scheduled time for which it was backfilled, or 0 */
 	uint8_t handler;                /* and runs only if one of them failed */
 	uint8_t awaits, heard;          /* a signal */

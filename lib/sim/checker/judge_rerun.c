@@ -171,7 +171,7 @@ void judge_run_replied(struct sim *s, const struct sim_call *call, const struct 
 	s->judge.open_stops -= call->more == RUN_STOP && a->result == 0;
 	if (call->more == RUN_RERUN)
 		replied_rerun(s, a, asked->rerun);
-	if (a->result == 0 && (call->more == RUN_LIST || call->more == RUN_GET))
+	if (a->result == 0 && a->type != DTSS_REQUEST_SUBMIT && (call->more == RUN_LIST || call->more == RUN_GET))
 		replied_runs(s, call, a->u.runs, asked->seq);
 	if (a->result == 0 && call->more == RUN_MARK &&
 	    (a->u.retry.v > s->judge.last_id || !judge_task(s, a->u.retry.v)->marked))

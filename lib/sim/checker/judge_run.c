@@ -149,6 +149,23 @@ static int run_may_exceed_count(const struct sim *s)
 	return client_limits_history(s) && count > SIM_KEEP_COUNT;
 }
 
+/* S33: returns an unfinished task that depends on this one through stored tasks, or 0. A dependent is newer than its dependency. */
+static uint64_t run_chain_end(const struct sim_judge *j, uint64_t id)
+{
+	uint8_t follows[JUDGE_TASKS_MAX] = { 0 };
+
+	follows[JUDGE_AT(id)] = 1;
+	for (uint64_t other = judge_next(j, id); other <= j->last_id; other = judge_next(j, other)) {
+		const struct judge_task *t = &j->tasks[JUDGE_AT(other)];
+
+		for (uint32_t i = 0; i < t->after_count && t->state != DTSS_TASK_NEW && !t->removed; i++)
+			follows[JUDGE_AT(other)] |= follows[JUDGE_AT(t->after[i])];
+		if (follows[JUDGE_AT(other)] && t->state < DTSS_TASK_SUCCEEDED)
+			return other;
+	}
+	return 0;
+}
+
 /*
  * S45: no request has asked for this removal. The ages mean nothing once the clock was set, or under the count limit,
  * which selects succeeded tasks and takes their runs along.
@@ -168,6 +185,11 @@ void judge_run_expired(struct sim *s, const struct judge_task *t, const struct d
 	    !judge_task(s, t->retry_of)->removed)
 		sim_violate(s, "S33", "retention removed a succeeded retry before the try that it replaced", e->task,
 			    t->retry_of);
+	if (!t->home && !t->prunable && run_chain_end(&s->judge, e->task))
+		sim_violate(s, "S33", "retention removed a task of an unfinished chain", e->task,
+			    run_chain_end(&s->judge, e->task));
+	if (!t->home && t->parent)
+		SOMETIMES(s, SIM_PROBE_CHAIN_EXPIRED);
 	if (t->array_of)
 		SOMETIMES(s, SIM_PROBE_INDEX_EXPIRED);
 	run->expired = 1;

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include "codec/turn.h"
 #include "sim/checker/judge_impl.h"
+#include "sim/client/client_chain.h"
 
 /* What was asked for, as it was stored: S1, S3. */
 
@@ -122,6 +123,8 @@ void judge_spec_record(struct sim *s, const struct dtss_spec_record *r, uint32_t
 		judge_notice_task(s, id, spec);
 	else if (spec->name[0] == 'a' && !t->dropped)
 		judge_array_spec(s, id, spec);
+	else if (spec->name[0] == SIM_CHAIN_LETTER || spec->name[0] == SIM_REJECTED_LETTER)
+		t->is_stand_in = spec->name[0] == SIM_REJECTED_LETTER;
 	else if (!t->shape && !client_submitted(s, t->job, t->asked_hash))
 		sim_violate(s, "S3", "a task exists that no client submitted", id, t->job);
 	judge_notice_asked(t, spec);

@@ -271,6 +271,14 @@ static void task_waits_on(struct sim *s, struct judge_task *t, const struct dtss
 	}
 }
 
+/* S9: the stand-in for a rejected row begins as held, and its next event is its failure. */
+static void task_stands_in(struct sim *s, const struct judge_task *t, const struct dtss_event *e)
+{
+	if (t->retry_of || e->to != DTSS_TASK_FAILED || e->cause != DTSS_CAUSE_START_FAILED || e->attempt)
+		sim_violate(s, "S9", "the stand-in for a rejected row did not fail at once", e->task, e->to);
+	SOMETIMES(s, SIM_PROBE_STAND_IN_FAILED);
+}
+
 /* Only a task that waits for its items or for a run can succeed or fail while it is blocked. */
 static void task_unblocked(struct sim *s, struct judge_task *t, const struct dtss_event *e)
 {
@@ -376,6 +384,8 @@ void judge_task_event(struct sim *s, const struct dtss_event *e)
 		return;
 	if (t->state == DTSS_TASK_NEW)
 		task_begins(s, t, e);
+	else if (t->is_stand_in)
+		task_stands_in(s, t, e);
 	else if (t->state == DTSS_TASK_BLOCKED && !(TO(e->to) & (TO_END | TO(DTSS_TASK_HELD))))
 		task_unblocked(s, t, e);
 	else if (t->array && t->state == DTSS_TASK_RUNNING && e->to != DTSS_TASK_SKIPPED)

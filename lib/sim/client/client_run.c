@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <dtss/retention.h>
-#include "sim/sim.h"
+#include "sim/client/client_chain.h"
 
 /*
  * An operator who backfills, repairs and lists workflow runs. The choice of these simulations is not drawn, so that recorded
@@ -221,6 +221,8 @@ int client_run_deliver(struct sim *s, uint32_t scheduler, const struct sim_call 
 	struct dtss_schedule_request fire = { .size = sizeof fire, .what = DTSS_SCHEDULE_FIRE, .name = "s0" };
 	struct dtss_run_request request;
 
+	if (client_chain_replaces(s, call))
+		return client_chain_deliver(s, scheduler, r);
 	if (call->more == RUN_BACKFILL) {
 		fire.name = call->index % 4 ? "s0" : "s1";
 		fire.slot_ns = SIM_PAST_SLOT_NS + (int64_t)(call->kind % 4 * (60 * SIM_S));
