@@ -64,7 +64,7 @@ func TestASecondScheduleWithoutANameIsRefused(t *testing.T) {
 		must(t, sweep("", "@yearly", "eu"))
 	}
 	expectRefusal(t, sweep("", "@yearly", "us"), ErrConflict, ErrConflict.Reason, "give it its own Name")
-	if err := sweep("", "@daily", "eu"); strings.Contains(err.Error(), "idempotency") {
+	if err := sweep("", "@daily", "eu"); err == nil || strings.Contains(err.Error(), "idempotency") {
 		t.Errorf("the message is untrue: %v", err)
 	}
 	if stored() != "eu" {

@@ -11,7 +11,8 @@ import dtss
 
 @pytest.fixture(params=["memory", "file", "inline"])
 def queue(request, place):
-    with closing(dtss.open("jobs.db" if request.param == "file" else ":memory:", inline=request.param == "inline")) as q:
+    path = "jobs.db" if request.param == "file" else ":memory:"
+    with closing(dtss.open(path, inline=request.param == "inline")) as q:
         yield q
 
 

@@ -69,7 +69,7 @@ static void limit(const std::string &)
 	dtss::options options = dtss::in_process();
 
 	options.store_bytes_max = DTSS_STORE_BYTES_MIN;
-	for (const char *location : { static_cast<const char *>(nullptr), "f.db", "shared:s.db", "shared:s.db" }) {
+	for (const char *location : { ":memory:", "f.db", "shared:s.db", "shared:s.db" }) {
 		dtss::problem why;
 
 		dtss::open(location, options).submit({ "large", std::string(200000, 'x') }, why);

@@ -131,7 +131,7 @@ inline void composition(dtss::node &jobs, const std::string &)
 	remove.type = DTSS_REQUEST_REMOVE;
 	remove.u.task.v = flaky;
 	jobs.ask(remove, [](const dtss_answer &) {});
-	print_outcome(jobs, jobs.retry(id));
+	print_outcome(jobs, jobs.retry(jobs.info(id).id));
 	const std::uint64_t state = jobs.submit({ "state" });
 	dtss::task reader("echo");
 
