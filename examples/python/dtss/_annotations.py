@@ -103,8 +103,16 @@ def parts_of(annotation: Any) -> List[Tuple[Any, Tuple[Any, ...]]]:
 
 def is_exact(annotation: Any) -> bool:
     """Whether the annotation leaves no type open, as Any, a bare dict and a NamedTuple without annotations do."""
+    try:
+        return _is_exact(annotation)
+    except TypeError:  # The metadata of Annotated need not be hashable.
+        return _is_exact.__wrapped__(annotation)
+
+
+@functools.lru_cache(maxsize=1000)
+def _is_exact(annotation: Any) -> bool:
     for kind, arguments in parts_of(annotation):
-        is_container = kind in LISTS or kind in SETS or kind in DICTS or kind is tuple
+        is_container = kind in (*LISTS, *SETS, *DICTS, tuple)
         has_bare_fields = hasattr(kind, "_fields") and not getattr(kind, "__annotations__", None)
         if kind is Any or (is_container and not arguments) or has_bare_fields or extra_of(kind) == "allow":
             return False

@@ -7,7 +7,7 @@ import json
 import math
 from decimal import Decimal
 from pathlib import Path, PurePosixPath
-from typing import Any, Dict, List, Optional, Sequence, Set, Union
+from typing import Any, Callable, Dict, List, Optional, Sequence, Set, Union
 
 import pytest
 
@@ -16,6 +16,7 @@ from test_convert import echo_of, exact
 from test_values import Status, finish, foreign, returning
 
 Score = dataclasses.make_dataclass("Score", [("value", float), ("file", Union[str, Path], "a")])
+Hooked = dataclasses.make_dataclass("Hooked", [("hook", Optional[Callable[[int], int]], None)])
 
 
 @pytest.fixture
@@ -37,7 +38,7 @@ def arrivals(q, annotation, value):
 @pytest.mark.parametrize("annotation, value", [
     (float, math.nan), (Optional[float], math.inf), (Dict[str, List[float]], {"a": [1.5, -math.inf]}),
     (Score, Score(math.nan)), (Union[float, str], "NaN"), (str, "Infinity"), (Path, Path("/a/b")),
-    (List[PurePosixPath], [PurePosixPath("a")])])
+    (List[PurePosixPath], [PurePosixPath("a")]), (Hooked, Hooked())])
 def test_special_floats_and_paths_arrive_unchanged(memory, quiet, annotation, value):
     assert exact(arrivals(memory, annotation, value)) == exact([value] * 4)
 
