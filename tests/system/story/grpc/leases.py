@@ -566,6 +566,7 @@ def grpc_has_the_same_methods():
     future = api.Lease.future(worker="gone", handlers=["h"], wait_ms=LONG_MS)
     until(lambda: worker(server, "gone"))
     future.cancel()
+    until(lambda: worker(server, "gone")["status"] == "suspicious", seconds=8)  # Silence takes 10 seconds.
     same(submit(server), one(server)["id"])
 
 
