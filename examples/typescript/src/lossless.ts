@@ -6,6 +6,8 @@ import { types } from "node:util";
 const LONE_SURROGATE = /\p{Surrogate}/u;
 /** Only the source of a class shows that it has private fields. This matches the use of one, but not the call of a method. */
 const PRIVATE_FIELD = /\bthis\.(#[\w$]+)(?![\w$(])/;
+/** Code that may keep data outside the instance. A compiler for an older target moves private fields into a WeakMap. */
+const OUTSIDE_DATA = /\(\s*this\s*[,)]|\[native code\]/;
 const IDENTIFIER = /^[A-Za-z_$][\w$]*$/;
 
 const PLAIN_OBJECT = "use a plain object, or give the class a toJSON method";
@@ -35,6 +37,7 @@ interface Hidden {
   properties: string[];
   privateField?: string;
   hasMethods: boolean;
+  mayHaveOutsideData: boolean;
 }
 
 const hiddenByPrototype = new WeakMap<object, Hidden>();
@@ -124,21 +127,24 @@ function problemOfInstance(instance: object, prototype: object): string | undefi
   const tag = Object.prototype.toString.call(instance).slice("[object ".length, -1);
   if (tag !== "Object") return BUILT_IN.get(tag) ?? `JSON cannot hold an object of the class ${tag}; convert it to plain data`;
 
-  const { properties, privateField, hasMethods } = hiddenOf(prototype), name = instance.constructor?.name || "the object";
+  const { properties, privateField, hasMethods, mayHaveOutsideData } = hiddenOf(prototype);
+  const name = instance.constructor?.name || "the object";
   const dropped = properties.find((property) => !Object.hasOwn(instance, property)) ?? privateField;
   if (dropped) return `JSON would drop the property "${dropped}" of ${name}; ${PLAIN_OBJECT}`;
-  // A compiler for an older target moves private fields into a WeakMap.
-  if (hasMethods && !Object.keys(instance).length) return `${name} has no public field, so its JSON is {}; ${PLAIN_OBJECT}`;
-  return undefined;
+  if (!hasMethods || Object.keys(instance).length) return undefined;
+  // Without a sign of other data, the instance is merely empty, as when all of its fields are optional.
+  const mayHaveData = mayHaveOutsideData || Reflect.ownKeys(instance).length > 0;
+  return mayHaveData ? `${name} has no public field, so its JSON is {}; ${PLAIN_OBJECT}` : undefined;
 }
 
 function hiddenOf(prototype: object): Hidden {
   let hidden = hiddenByPrototype.get(prototype);
   if (hidden) return hidden;
-  hidden = { properties: [], hasMethods: false };
+  hidden = { properties: [], hasMethods: false, mayHaveOutsideData: false };
   // The chain ends at Object.prototype, which may be that of another realm, as under Jest.
   for (let each = prototype; each && !Object.hasOwn(each, "isPrototypeOf"); each = Object.getPrototypeOf(each)) {
     for (const [name, { get, value, enumerable }] of Object.entries(Object.getOwnPropertyDescriptors(each))) {
+      if (typeof value === "function" && OUTSIDE_DATA.test(`${value}`)) hidden.mayHaveOutsideData = true;
       if (name === "constructor") hidden.privateField ??= PRIVATE_FIELD.exec(`${value}`)?.[1];
       else if (typeof value === "function") hidden.hasMethods = true;
       else if (get || (enumerable && value !== undefined)) hidden.properties.push(name);

@@ -37,6 +37,21 @@ class Secret {
   }
 }
 
+const PIN = Symbol("pin");
+class Card {
+  [PIN] = 1234;
+  accepts(pin: number) {
+    return pin === this[PIN];
+  }
+}
+
+class Search {
+  declare text?: string;
+  matches(line: string) {
+    return line.includes(this.text ?? "");
+  }
+}
+
 const circular: Record<string, unknown> = {};
 circular.self = circular;
 
@@ -68,6 +83,7 @@ const REFUSED: [unknown, string][] = [
   [new Account(), ': JSON would drop the property "balance" of Account'],
   [Object.create({ dryRun: true }), ': JSON would drop the property "dryRun"'],
   [new Secret(), ": Secret has no public field"],
+  [new Card(), ": Card has no public field"],
   [circular, ".self: JSON cannot hold a circular reference"],
 ];
 
@@ -135,6 +151,7 @@ scenario("ordinary values that lose no data are accepted", async (t) => {
     [Object.assign(new Price(), { toJSON: () => "5 EUR" }), "5 EUR"],
     [new Point(3, 4), { x: 3, y: 4 }],
     [new (class Empty {})(), {}],
+    [new Search(), {}],
     [Object.assign(Object.create(null), shared), shared],
     [runInNewContext("({ a: [{}] })"), { a: [{}] }],
     [[shared, shared], [shared, shared]],
