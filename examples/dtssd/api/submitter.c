@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
-#include "dtssd/lease/delivery.h"
+#include "dtssd/api/lease_text.h"
 
 #define STORE_DIGITS ((size_t)2 * DTSS_IDENTITY_LEN)
 

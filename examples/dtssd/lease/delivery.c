@@ -6,6 +6,7 @@
 #include <string.h>
 #include "common/packed.h"
 #include "dtssd/api/job.h"
+#include "dtssd/api/lease_text.h"
 #include "dtssd/auth/auth.h"
 #include "dtssd/http/relay.h"
 #include "dtssd/lease/splice.h"
@@ -40,11 +41,6 @@ static const struct dtss_attempt_facts
 
 /* ---- the text of a lease ---- */
 
-static uint64_t lease_store_checksum(const uint8_t *identity)
-{
-	return text_hash(TEXT_HASH, identity, identity ? DTSS_IDENTITY_LEN : 0);
-}
-
 /* The checksums tell stores and tokens apart. They need no secret, because a token acts only under its own worker names. */
 static void lease_format(const struct exchange *x, dtss_task_id task, uint64_t fence, char text[LEASE_TEXT_CAP])
 {
@@ -54,25 +50,6 @@ static void lease_format(const struct exchange *x, dtss_task_id task, uint64_t f
 
 	snprintf(text + len, (size_t)(LEASE_TEXT_CAP - len), "%016" PRIx64,
 		 text_hash(text_hash(TEXT_HASH, text, (size_t)len), client, strlen(client)));
-}
-
-int lease_attempt(const char *text, dtss_task_id *ret_task, uint64_t *ret_fence)
-{
-	int checked = 0, end = 0;
-
-	(void)sscanf(text, "%*16[0-9]-%*19[0-9]-%*16[0-9a-f]-%n%*16[0-9a-f]%n", &checked, &end);
-	if (end == 0 || text[end] || end != checked + 16)
-		return DTSS_E_NOT_FOUND;
-	ret_task->v = strtoull(text, NULL, 10);
-	*ret_fence = strtoull(strchr(text, '-') + 1, NULL, 10);
-	return 0;
-}
-
-int lease_is_of_store(const char *text, const uint8_t *identity)
-{
-	const char *fence = strchr(text, '-') + 1;
-
-	return strtoull(strchr(fence, '-') + 1, NULL, 16) == lease_store_checksum(identity);
 }
 
 int lease_parse(const struct exchange *x, const char *text, dtss_task_id *ret_task, uint64_t *ret_fence)

@@ -23,10 +23,6 @@ extern const struct json_shape api_lease;
 /* Calls done(), at once or later. A grant that cannot be written is ended and unlinked. */
 void delivery_run(struct delivery *delivery);
 void delivery_fini(struct delivery *delivery);
-/* Reads the attempt that a lease of any store names. Returns 0, or DTSS_E_NOT_FOUND if the lease is malformed. */
-int lease_attempt(const char *text, dtss_task_id *ret_task, uint64_t *ret_fence);
-/* Returns 1 if the store with this identity has issued the lease, which has passed lease_attempt(). */
-int lease_is_of_store(const char *text, const uint8_t *identity);
 /* Reads a lease that x's caller has sent. DTSS_E_NOT_FOUND: it is malformed. DTSS_E_NOT_LEADER: it is another cell's.
  * DTSS_E_FENCED: it is another store's. DTSS_E_DENIED: it is another token's. */
 int lease_parse(const struct exchange *x, const char *text, dtss_task_id *ret_task, uint64_t *ret_fence);

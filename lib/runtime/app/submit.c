@@ -118,7 +118,8 @@ static void submit_keep(struct hub_ask *ask, const struct dtss_answer *answer)
 	result->known = answer->u.submit.known[0];
 }
 
-static int submit_specs(struct dtss_app *app, const struct dtss_task_spec *specs, size_t count, uint64_t detach, dtss_task_id *ret_ids)
+static int submit_specs(struct dtss_app *app, const struct dtss_task_spec *specs, size_t count, uint64_t detach,
+			dtss_task_id *ret_ids)
 {
 	char message[HUB_MESSAGE_MAX];
 	struct dtss_job *job = app_current_job(app);

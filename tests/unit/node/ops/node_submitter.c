@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* The submissions of attempts that were cancelled, have timed out or were superseded. */
+/* S75: the submissions of attempts that were cancelled, have timed out or were superseded. */
 #include <check.h>
 #include "support/fixture/node.h"
 

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include "support/fixture/cli.h"
 
-Suite *suite_story_cli_submitter(void);
+Suite *suite_story_agent_submitter(void);
 
 /* Task 1 cancels itself and runs the commands, whose output goes to run.out. */
 static void run_after_cancel(const char *commands)
@@ -36,9 +36,9 @@ START_TEST(a_task_of_another_store_is_no_submitter)
 }
 END_TEST
 
-Suite *suite_story_cli_submitter(void)
+Suite *suite_story_agent_submitter(void)
 {
-	Suite *suite = suite_create("story/cli_submitter");
+	Suite *suite = suite_create("story/agent_submitter");
 	TCase *tcase = tcase_create("all");
 
 	tcase_add_checked_fixture(tcase, cli_setup, cli_teardown);
