@@ -7,6 +7,7 @@ import (
 	"errors"
 	"strings"
 	"testing"
+	"time"
 )
 
 // withoutCancel returns a context that has the attempt of ctx and is never done, as context.WithoutCancel does since Go 1.21.
@@ -77,4 +78,16 @@ func TestAUniqueTaskCannotSubmitItself(t *testing.T) {
 	submit(ctx, t, j, task)
 	expectReason(t, <-errs, "submits_itself", "dtss.Snooze")
 	expectReason(t, <-errs, "submits_itself", "dtss.Snooze")
+}
+
+func TestAUniqueCallForNowDoesNotWaitForALaterTask(t *testing.T) {
+	ctx, j := working(t, Options{}, func(ctx context.Context, a *Attempt) ([]byte, error) { return a.Payload, nil })
+	later := submit(ctx, t, j, Task{Name: "sync", Key: "k", Unique: true, Delay: time.Hour})
+	now := submit(ctx, t, j, Task{Name: "sync", Key: "k", Unique: true, Payload: []byte("now")})
+	if now == later {
+		t.Fatal("the call was merged into the later task")
+	}
+	if result, err := j.Result(ctx, now); err != nil || string(result) != "now" {
+		t.Errorf("%q, %v", result, err)
+	}
 }

@@ -36,7 +36,9 @@ END_TEST
 
 /* Nothing reports these warnings any more. They keep their codes, because stored tasks have them. */
 static const uint32_t retired[] = {
+	DTSS_WARNING_LOST_OPTIONS,
 	DTSS_WARNING_REPEATED_STEP,
+	DTSS_WARNING_SCHEDULE_REVERTED,
 	DTSS_WARNING_STEP_MISMATCH,
 };
 
