@@ -67,12 +67,13 @@ static void own_end(const json_t *task, char *buf, size_t cap)
 	snprintf(buf, cap, "%s%s%s", end, remark[0] ? ": " : "", remark);
 }
 
-/* Prints how the task failed. The scheduler has explained invalid items and giving up. */
+/* Prints how the task failed. The scheduler has explained invalid items, a rejected row and giving up. */
 static void print_failure(const struct cli *cli, struct call *call)
 {
 	char sentence[END_MAX + SENTENCE_MAX], clean[LOG_LINE_MAX];
+	const char *rejection = task_text(json_object_get(call->json, "labels"), "dtss:refused");
 
-	if (task_has_bad_items(call->json))
+	if (task_has_bad_items(call->json) || (task_reason(call->json) == DTSS_REASON_START_FAILED && rejection[0]))
 		return;
 	(void)task_status(call->json, sentence, sizeof sentence);
 	if (!sentence[0])
