@@ -446,11 +446,11 @@ class Queue:
             name    identifies the step (default: the function's module and name)
             key     identifies a call: the name of a parameter, True for all arguments, or a function that takes the
                     step's arguments (default: calls are matched by all their arguments and their order)
-            strict  has no effect
+            strict  raise dtss.Error, instead of warning, if a call cannot be recorded because its thread has no job
         """
         if function is None:
-            return functools.partial(self.step, name=name, key=key)
-        return _steps.decorate(_steps.Step(function, name, key, self._steps))
+            return functools.partial(self.step, name=name, key=key, strict=strict)
+        return _steps.decorate(_steps.Step(function, name, key, strict, self._steps))
 
     def submit_container(self, image: str, command: Sequence[str] = (), *, name: str = "", pull: str = "missing",
                          network: Optional[str] = None, volumes: Sequence[str] = (), entrypoint: Optional[str] = None,

@@ -326,9 +326,10 @@ def _identity(function: Callable[..., Any], name: Optional[str]) -> str:
 
 
 class Step:
-    def __init__(self, function: Callable[..., Any], name: Optional[str], key: Key, known: Counter[str]) -> None:
+    def __init__(self, function: Callable[..., Any], name: Optional[str], key: Key, strict: bool,
+                 known: Counter[str]) -> None:
         """`known` counts the queue's steps by identity, except those that a job defines anew in every attempt."""
-        self.function, self.key = function, key
+        self.function, self.key, self.strict = function, key, strict
         self.identity, self.named = _identity(function, name), name is not None
         self.name = function.__name__ if name is None else name.rpartition(".")[2]
         try:
@@ -377,6 +378,8 @@ class Step:
             # The thread may just as well serve a web request, which must not fail because a job is running.
             text = (f"step {self.name} is not recorded: it was called in a thread that belongs to no job; if a job "
                     "started the call, use pool.submit(contextvars.copy_context().run, step, ...)")
+            if self.strict:
+                raise Error(text)
             if len(suspects) != 1 or _warn(suspects[0], text):
                 log.warning("dtss: %s", text)
         return None

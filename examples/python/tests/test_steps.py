@@ -155,11 +155,13 @@ def test_async_steps_are_recorded_and_scoped(memory):
 def test_a_step_in_a_thread_pool_is_recorded_or_says_why_not(memory, caplog):
     calls = []
     step = memory.step(key=True)(lambda n: calls.append(n))
+    strict = memory.step(strict=True)(lambda: None)
 
     def task():
         with ThreadPoolExecutor(2) as pool:
             pool.submit(contextvars.copy_context().run, step, "with context").result()
             pool.submit(step, "without").result()
+            assert "is not recorded" in str(pool.submit(strict).exception())
         fail_once()
 
     run(memory, task)
