@@ -47,7 +47,7 @@ type decoding struct {
 }
 
 // decodeArguments decodes the attempt's payload. An error that declines the attempt is ErrNoHandler.
-func (a *Attempt) decodeArguments(into any) (err error) {
+func (a *Attempt) decodeArguments(into any) error {
 	defaults := a.Headers["dtss-defaults"]
 	d := decoding{text: addDefaults(a.Payload, defaults), rawInputs: a.rawInputs}
 	if defaults != "" {
@@ -62,9 +62,7 @@ func (a *Attempt) decodeArguments(into any) (err error) {
 		if submitted == nil {
 			submitted = a.Payload
 		}
-		if d.zones, err = zonesOf(submitted, header); err != nil {
-			return err
-		}
+		d.zones = zonesOf(submitted, header)
 	}
 	_, isJob := into.(valueHolder)
 	if string(d.text) == "null" && reflect.TypeOf(into).Elem().Kind() == reflect.Struct && !isJob {

@@ -5,7 +5,6 @@ package dtss
 import (
 	"bytes"
 	"encoding/json"
-	"errors"
 	"reflect"
 	"regexp"
 	"strings"
@@ -28,11 +27,11 @@ var (
 )
 
 // zonesOf returns the zone for the text of each time in a payload, or "" for a fixed offset.
-func zonesOf(payload []byte, header string) (map[string]string, error) {
+func zonesOf(payload []byte, header string) map[string]string {
 	var runs map[string][][2]any // for each argument, pairs of a zone and the number of successive times that have it
 	var arguments map[string]json.RawMessage
 	if json.Unmarshal([]byte(header), &runs) != nil || json.Unmarshal(payload, &arguments) != nil {
-		return nil, errors.New("the header " + zonesHeader + " and the arguments must be JSON objects")
+		return nil // The header is about other arguments, from a handler that has copied its own headers.
 	}
 	zones := map[string]string{}
 	for name, argument := range arguments {
@@ -44,7 +43,7 @@ func zonesOf(payload []byte, header string) (map[string]string, error) {
 			zones[times[i]] = zone
 		}
 	}
-	return zones, nil
+	return zones
 }
 
 // timesIn returns the keys and strings of valid JSON that are times, in their order.

@@ -15,6 +15,7 @@ export function lostResult(problem: string, json: string): Buffer {
 
 /** Return the problem if this decoded result is one that no reader can restore. */
 export function lossIn(result: unknown): string | undefined {
-  const isLost = Buffer.isBuffer(result) && result[0] === LOST_START && result.subarray(-LOST_MARK.length).toString() === LOST_MARK;
+  if (!Buffer.isBuffer(result)) return undefined;
+  const isLost = result[0] === LOST_START && result.subarray(-LOST_MARK.length).toString() === LOST_MARK;
   return isLost ? result.subarray(1).toString().split("\n", 1)[0].trim() : undefined;
 }
