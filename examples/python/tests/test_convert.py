@@ -317,7 +317,7 @@ def test_a_job_with_a_new_field_waits_for_a_new_worker(place, on_file, mode):
     """)
     job = echo_of(on_file, Refund).submit(Refund(ONE))
     old = place.begin("-m", "dtss", "work", "old:q", mode, "1")
-    assert any("Refund has no field amount" in line for line in old.stderr)
+    place.until(lambda: "Refund has no field amount" in place.dtss("show", str(job.id)))
     old.terminate()
     old.communicate(timeout=30)
     on_file.work(until_idle=True)
