@@ -223,7 +223,7 @@ extern "C" {
 /*
  * Opens a job queue. The location selects the deployment:
  *
- *      NULL                  In memory, in this process.
+ *      ":memory:"            In memory, in this process. NULL is an error, except with options.store.
  *      "jobs.db"             An SQLite file, in this process. The file is created if it does not exist.
  *      "shared:jobs.db"      The same file, shared with other processes. This needs the dtssd program.
  *      "dtss://HOST:PORT"    A client of a scheduler. For a cluster, separate the addresses with commas.
