@@ -57,6 +57,17 @@ def test_a_job_is_reported_only_if_no_worker_can_run_it(place, old_worker, caplo
     assert [text.split(",")[0] for text in warnings_in(caplog)] == [f"dtss: this worker cannot run job {stuck.id}"]
 
 
+def test_a_worker_token_is_denied_only_a_schedule_that_differs(server, caplog):
+    admin = server.call("/tokens", {"name": "admin", "role": "admin"})["token"]
+    worker = server.call("/tokens", {"name": "app", "role": "worker"}, token=admin)["token"]
+    for token, when, warnings in (admin, "@every 52w", 0), (worker, "@every 52w", 0), (worker, "@every 53w", 1):
+        with closing(dtss.open(server.address, token=token)) as q:
+            q.every(when)(q.task(name="app.tick")(lambda: None))
+            q.work(until_idle=True)
+        assert len(warnings_in(caplog)) == server.log().count("denied a request") == warnings
+    assert server.call("/schedules/app.tick", token=admin)["cron"] == "@every 52w"
+
+
 @pytest.mark.parametrize("how", ["threads=1", "processes=1"])
 def test_a_cancellation_is_not_a_warning(place, how):
     output = place.run(f"""

@@ -282,12 +282,6 @@ static void map_list(struct dtss_node *n, struct dtss_time now, struct node_requ
 		cell_fan_out(n, now, r, &n->cells->members, &status, CELL_ASK_SYSTEM, list_done);
 }
 
-/* A worker's token lists the queues whose jobs it runs. In a transaction, those jobs may submit to any queue. */
-static int map_shows_queue(const struct dtss_principal *p, const char *queue)
-{
-	return p == NULL || p->role == DTSS_ROLE_WORKER || dtss_principal_may_queue(p, DTSS_RIGHT_READ, queue);
-}
-
 /* A client asks this inside its transaction, so no other cell is involved. Without a map, every queue is in this cell. */
 static void map_list_queue(struct dtss_node *n, struct node_request *r, const char *queue)
 {
@@ -300,8 +294,10 @@ static void map_list_queue(struct dtss_node *n, struct node_request *r, const ch
 		struct dtss_cell_queue queue;
 		const struct dtss_cell_queue *list[1];
 	} *s = keep_take(&r->keep, sizeof *s);
+	const int may_read = r->principal == NULL || dtss_principal_may_queue(r->principal, DTSS_RIGHT_READ, queue);
 
-	if (!map_shows_queue(r->principal, queue)) {
+	/* A worker's jobs may submit to any queue in a transaction. Without a map, an empty report is all that they need. */
+	if (!may_read && (map != NULL || r->principal->role != DTSS_ROLE_WORKER)) {
 		(void)node_deny_unlisted(n, r, r->principal, "queue", ACCESS_QUEUES, queue, 0);
 		return;
 	}
@@ -313,7 +309,7 @@ static void map_list_queue(struct dtss_node *n, struct node_request *r, const ch
 						       .version = map != NULL ? map->version : 0,
 						       .cell = self,
 						       .queues = s->list,
-						       .queue_count = 1 };
+						       .queue_count = may_read ? 1 : 0 };
 		r->answer.u.cells = &s->report;
 	}
 	node_answer(n, r, 0, 0);

@@ -82,7 +82,7 @@ static const struct row {
 	{ R(LIMITS), 1 /* by owner */,    "YY YY YD YD DD DD YD YY" },
 	{ R(CELLS), 0,                    "YY YY DD DD DD DD DD YY" },
 	{ R(CELLS), 1 /* sync */,         "NN DD DD DD DD DD DD DD" }, /* There is no map. */
-	{ S(PUT),                         "YY YY YC DD DD DD YC YY" },
+	{ S(PUT),                         "YY YY YC DD YD DD YC YY" }, /* A worker may repeat the stored definition. */
 	{ S(ADD),                         "YY YY YD DD DD DD YD YY" },
 	{ S(CHECK),                       "YY YY YC DD DD DD YC YY" },
 	{ S(REMOVE),                      "YY YY YN DD DD DD YN YY" },
