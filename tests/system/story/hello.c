@@ -180,7 +180,7 @@ START_TEST(cpp_runs_the_scheduler_in_its_process)
 	outside_ok("PATH= ./a.out mistakes && ! ls -d *:* 2>/dev/null",
 		   "DTSS_E_INVALID DTSS_E_INVALID DTSS_E_INVALID DTSS_E_INVALID DTSS_E_INVALID DTSS_E_INVALID \n1\n"
 		   "task 1 has already finished, so it cannot be cancelled\ntask_succeeded\n"
-		   "name: invalid argument: expected at most 255 bytes\n");
+		   "name: an argument exceeds its limit: expected at most 255 bytes\n");
 	outside_ok("PATH= ./a.out submitter", "submits_itself 1\nsubmitter_cancelled\n2 4\n");
 	outside_ok("PATH= ./a.out settings", "DTSS_E_FULL\n2\n");
 	outside_ok("PATH= ./a.out outage 2>log; grep -c 'store failed' log",
