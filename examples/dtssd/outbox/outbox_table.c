@@ -84,8 +84,8 @@ static int is_condemned(const struct outbox_account *account, const struct outbo
 }
 
 /* Returns DTSS_E_AGAIN if the row has to wait for an earlier one. */
-static int row_read(struct outbox_row *row, const struct outbox_row_name *name, sqlite3_stmt *select,
-		    struct lookup *lookup, struct dtss_task_spec *ret_spec)
+static int row_read(struct outbox_row *row, struct outbox_row_name name, sqlite3_stmt *select, struct lookup *lookup,
+		    struct dtss_task_spec *ret_spec)
 {
 	const char *text;
 	int rc;
@@ -95,7 +95,7 @@ static int row_read(struct outbox_row *row, const struct outbox_row_name *name, 
 	text = (const char *)sqlite3_column_text(select, COLUMN_TASK);
 	if (!text || !row->text || !row->payload)
 		return DTSS_E_NOMEM;
-	if (is_condemned(&lookup->table->account, name))
+	if (is_condemned(&lookup->table->account, &name))
 		return problem_set(&row->task.reader.problem, DTSS_E_INVALID, "%s", lookup->table->account.verdict);
 	rc = outbox_task_read(&row->task, text, (size_t)sqlite3_column_bytes(select, COLUMN_TASK),
 			      sqlite3_value_type(row->payload) != SQLITE_NULL,
@@ -103,8 +103,8 @@ static int row_read(struct outbox_row *row, const struct outbox_row_name *name, 
 	if (rc != 0)
 		return rc;
 	if (ret_spec->start_deadline_ms != 0)
-		outbox_task_age(ret_spec, row_age_ms(name));
-	snprintf(row->key, sizeof row->key, "outbox-%s", name->ref);
+		outbox_task_age(ret_spec, row_age_ms(&name));
+	snprintf(row->key, sizeof row->key, "outbox-%s", name.ref);
 	if (!ret_spec->key && !(ret_spec->flags & DTSS_SPEC_UNIQUE)) /* The scheduler rejects the latter. */
 		ret_spec->key = row->key;
 	ret_spec->payload = sqlite3_value_blob(row->payload);
@@ -176,7 +176,7 @@ static int batch_add(struct outbox_table *table, struct outbox_batch *batch, sql
 	if (!done) {
 		struct lookup lookup = { table, name->id, batch->count > 0 || table->stall.skipped > 0, 0 };
 
-		rc = row_read(row, name, select, &lookup, &batch->specs[batch->count]);
+		rc = row_read(row, *name, select, &lookup, &batch->specs[batch->count]);
 		if (rc == 0 ? !outbox_stall_has(&table->stall, batch->specs[batch->count].queue) :
 			      rc != DTSS_E_AGAIN && batch->count == 0) {
 			batch->problem = row->task.reader.problem;
