@@ -13,7 +13,5 @@
 
 /* Returns the reason if the specification, which must be valid, is that of a stand-in. Otherwise it returns NULL. */
 const char *spec_rejection(const struct dtss_task_spec *spec);
-/* Returns 1 for a stand-in in the queue "dtss:outbox". That queue takes those that their own queue does not accept. */
-int spec_is_displaced_rejection(const struct dtss_task_spec *spec);
 
 #endif

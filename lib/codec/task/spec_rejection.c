@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "codec/task/rejection.h"
 
-#include <string.h>
-#include <dtss/token.h>
 #include "codec/schedule_record.h"
 #include "codec/spec_flow.h"
 
@@ -13,9 +11,4 @@ const char *spec_rejection(const struct dtss_task_spec *spec)
 	if (slot_label(spec, "notice_of") != NULL) /* A refused notification has the label too, but is cancelled. */
 		return NULL;
 	return slot_label(spec, SPEC_LABEL_REFUSED);
-}
-
-int spec_is_displaced_rejection(const struct dtss_task_spec *spec)
-{
-	return spec_rejection(spec) != NULL && spec->queue != NULL && strcmp(spec->queue, DTSS_TOKEN_OUTBOX) == 0;
 }

@@ -5,9 +5,9 @@
 #include <string.h>
 #include "base/hash.h"
 #include "codec/request.h"
-#include "codec/task/rejection.h"
 #include "core/driver.h"
 #include "node/cells/map_change.h"
+#include "node/ops/task/admission.h"
 
 /* Routes a submit. A cell creates a task only if its own map puts the task there. */
 #define PLACE_MAP_WAIT_MS 3000 /* for a newer map that the sender already has, or for an uncontested key */
@@ -272,7 +272,7 @@ static int place_is_plainly_here(const struct dtss_node *n, const struct node_re
 	for (size_t i = 0; i < spec->label_count; i++)
 		if (spec->labels[i].name == NULL || strcmp(spec->labels[i].name, DTSS_LABEL_GROUP) == 0)
 			return 0;
-	if (r->once != NULL && r->once->part == ONCE_RECEIPT && spec_is_displaced_rejection(spec))
+	if (r->once != NULL && r->once->part == ONCE_RECEIPT && node_is_displaced_rejection(spec))
 		return 1; /* Each cell reports the rejected rows of its own outboxes. */
 	if (placement->cells.count > 1 && (place_worker_tag(spec) != NULL || spec->after_run != NULL))
 		return 0;

@@ -47,12 +47,17 @@ static int admission_refuse(struct admission_problem *problem, int error, const 
 	return error;
 }
 
+int node_is_displaced_rejection(const struct dtss_task_spec *spec)
+{
+	return spec_rejection(spec) != NULL && spec->queue != NULL && strcmp(spec->queue, DTSS_TOKEN_OUTBOX) == 0;
+}
+
 /* A row that names a forbidden queue is still reported, in a queue that is nobody else's. */
 static int admission_allows_queue(const struct dtss_principal *p, const struct dtss_task_spec *spec)
 {
 	if (dtss_principal_may_queue(p, DTSS_RIGHT_CONTROL, spec->queue))
 		return 1;
-	return spec_is_displaced_rejection(spec) && strcmp(p->name, DTSS_TOKEN_OUTBOX) == 0;
+	return node_is_displaced_rejection(spec) && strcmp(p->name, DTSS_TOKEN_OUTBOX) == 0;
 }
 
 static int admission_check_rights(const struct dtss_principal *p, const struct dtss_task_spec *spec,

@@ -54,6 +54,11 @@ int node_admit_for_owner(struct dtss_node *n, const struct dtss_task_spec *specs
  */
 int node_caps_mark_lost(struct dtss_node *n, struct dtss_time now, const char *queue, int is_lost);
 int node_caps_are_lost(const struct dtss_node *n, const char *queue);
+/*
+ * Returns 1 for the stand-in of a rejected outbox row (codec/task/rejection.h) that is in the queue "dtss:outbox". That queue takes
+ * the stand-ins that their own queue does not accept.
+ */
+int node_is_displaced_rejection(const struct dtss_task_spec *spec);
 /* Returns 1 if node_admit() accepts every task for p at the moment, except in a queue whose caps are lost. */
 int node_admits_all(const struct dtss_node *n, const struct dtss_principal *p);
 
