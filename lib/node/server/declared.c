@@ -69,12 +69,13 @@ static size_t declared_encode_noted(const struct plan *plan, uint8_t *buf, size_
 
 void node_declared_note(struct dtss_guest *guest, struct dtss_time now, const struct plan *plan)
 {
-	const size_t len = declared_encode_noted(plan, NULL, 0);
 	uint8_t *room;
-	size_t cap;
+	size_t len, cap;
 
-	if (guest->peer || !declared_is_starting(guest, now) ||
-	    link_stream_len(&guest->declared) + len > DECLARED_NOTED_MAX)
+	if (guest->peer || !declared_is_starting(guest, now) || plan->len > DECLARED_NOTED_MAX)
+		return;
+	len = declared_encode_noted(plan, NULL, 0);
+	if (link_stream_len(&guest->declared) + len > DECLARED_NOTED_MAX)
 		return;
 	room = link_stream_room(&guest->declared, len, &cap);
 	if (room != NULL)
