@@ -67,15 +67,23 @@ static size_t declared_encode_noted(const struct plan *plan, uint8_t *buf, size_
 	return out.len;
 }
 
+/* Returns the number of bytes that declared_encode_noted() writes. */
+static size_t declared_noted_len(const struct plan *plan)
+{
+	struct wire_out name = { NULL, 0, 0 };
+
+	wire_put_string(&name, plan->def.name);
+	return name.len + sizeof(uint32_t) + plan->len;
+}
+
 void node_declared_note(struct dtss_guest *guest, struct dtss_time now, const struct plan *plan)
 {
+	const size_t len = declared_noted_len(plan);
 	uint8_t *room;
-	size_t len, cap;
+	size_t cap;
 
-	if (guest->peer || !declared_is_starting(guest, now) || plan->len > DECLARED_NOTED_MAX)
-		return;
-	len = declared_encode_noted(plan, NULL, 0);
-	if (link_stream_len(&guest->declared) + len > DECLARED_NOTED_MAX)
+	if (guest->peer || !declared_is_starting(guest, now) ||
+	    link_stream_len(&guest->declared) + len > DECLARED_NOTED_MAX)
 		return;
 	room = link_stream_room(&guest->declared, len, &cap);
 	if (room != NULL)
