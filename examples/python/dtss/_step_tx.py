@@ -12,11 +12,12 @@ import sys
 import threading
 import weakref
 from contextlib import contextmanager, suppress
-from typing import Any, Dict, Iterator, List, Set, Tuple
+from typing import Any, Iterator, List, Set, Tuple
 
 from ._exceptions import Unstorable
 from ._postgres import IN_TRANSACTION, _select, driver_of
 from ._step_django import is_in_atomic_block
+from ._step_pending import Pending
 
 READ = re.compile(r"[\s(]*(SELECT|SHOW|PRAGMA|SET|SAVEPOINT|RELEASE|ROLLBACK|EXPLAIN|VALUES)\b", re.IGNORECASE)
 WITH = re.compile(r"\s*WITH\b(?!.*\b(INSERT|UPDATE|DELETE|MERGE)\b)", re.IGNORECASE | re.DOTALL)  # a read, too
@@ -24,7 +25,22 @@ WITH = re.compile(r"\s*WITH\b(?!.*\b(INSERT|UPDATE|DELETE|MERGE)\b)", re.IGNOREC
 SAVEPOINT = "dtss_step"
 HAS_WRITTEN = "SELECT txid_current_if_assigned() IS NOT NULL"
 
-_written: contextvars.ContextVar[Tuple[List[Any], ...]] = contextvars.ContextVar("dtss.written", default=())
+
+class _Writes:
+    """The writes of one running step."""
+
+    def __init__(self, pending: Pending) -> None:
+        self.pending = pending
+        self.transactions: List[Any] = []
+        self.callers_flush: Any = None  # the latest flush, if it had none of the step's changes
+
+    def is_in_callers_flush(self) -> bool:
+        """A flush has a transaction of its own while it writes."""
+        transaction = getattr(self.callers_flush, "transaction", None)
+        return transaction is not None and bool(transaction.is_active)
+
+
+_written: contextvars.ContextVar[Tuple[_Writes, ...]] = contextvars.ContextVar("dtss.written", default=())
 _session_users: weakref.WeakKeyDictionary[Any, int] = weakref.WeakKeyDictionary()
 _listening: Set[str] = set()
 _lock = threading.RLock()
@@ -42,9 +58,9 @@ def note_write(connection: Any) -> None:
     steps = _written.get()
     if steps and not getattr(connection, "_is_autocommit_isolation", bool)():
         transaction = connection.get_transaction()
-        for transactions in steps:
-            if transaction is not None and transaction not in transactions[-1:]:
-                transactions.append(transaction)
+        for step in steps:
+            if transaction is not None and transaction not in step.transactions[-1:] and not step.is_in_callers_flush():
+                step.transactions.append(transaction)
 
 
 def note_submit(connection: Any) -> None:
@@ -53,8 +69,8 @@ def note_submit(connection: Any) -> None:
     if steps and not is_in_atomic_block(connection):
         if _always_in_transaction(connection):
             connection.execute(f"SAVEPOINT {SAVEPOINT}")  # It exists until the transaction ends.
-        if connection not in steps[-1]:
-            steps[-1].append(connection)
+        if connection not in steps[-1].transactions:
+            steps[-1].transactions.append(connection)
 
 
 def outside_steps() -> contextvars.Context:
@@ -91,6 +107,12 @@ def _executed(connection: Any, cursor: Any, statement: str, *rest: Any) -> None:
         note_write(connection)
 
 
+def _flushing(session: Any, flush: Any, *rest: Any) -> None:
+    """A query, even a lazy load, flushes the session. That also writes what was pending before the step began."""
+    for step in _written.get():
+        step.callers_flush = flush if step.pending.covers([session]) else None
+
+
 def _session_used(session: Any, *rest: Any) -> None:
     with _lock:
         _session_users[session] = _user()
@@ -106,32 +128,33 @@ def listen() -> None:
             with _lock:
                 for event in [] if name in _listening else events:
                     sys.modules["sqlalchemy.event"].listen(target, event, listener)
+                if name == "Session" and name not in _listening:  # The program's listeners may add changes.
+                    sys.modules["sqlalchemy.event"].listen(target, "before_flush", _flushing, insert=True)
                 _listening.add(name)
 
 
-def _unflushed() -> Dict[int, Any]:
-    """Return the objects that the caller's SQLAlchemy sessions have yet to write."""
+def _sessions() -> List[Any]:
+    """Return the caller's SQLAlchemy sessions."""
     if not _session_users:
-        return {}
+        return []
     with _lock:
         user = _user()
-        sessions = [session for session, its_user in _session_users.items() if its_user == user]
-    return {id(each): each for session in sessions for each in (*session.new, *session.dirty, *session.deleted)}
+        return [session for session, its_user in _session_users.items() if its_user == user]
 
 
 @contextmanager
 def rejecting_uncommitted(step: str) -> Iterator[None]:
     """Raise an error if the block leaves changes of its own in an open transaction."""
     listen()
-    transactions: List[Any] = []
-    before, token = _unflushed(), _written.set((*_written.get(), transactions))
+    writes = _Writes(Pending(_sessions()))
+    token = _written.set((*_written.get(), writes))
     try:
         yield
     finally:
         _written.reset(token)
-    if any(getattr(each, "is_active", False) for each in transactions) or _unflushed().keys() - before.keys():
+    if any(getattr(each, "is_active", False) for each in writes.transactions) or not writes.pending.covers(_sessions()):
         raise Unstorable(f"step {step} cannot be recorded: its changes are in an open SQLAlchemy transaction, and a "
                          "retry would skip the step after a rollback; commit inside the step")
-    if any(map(_has_uncommitted_job, transactions)):
+    if any(map(_has_uncommitted_job, writes.transactions)):
         raise Unstorable(f"step {step} cannot be recorded: it has submitted a job in a transaction that is still open, "
                          "and a rollback would lose that job; commit inside the step, or submit outside it")

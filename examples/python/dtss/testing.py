@@ -18,12 +18,14 @@ from __future__ import annotations
 
 import asyncio
 import functools
+import os
 import sqlite3
 import sys
 import threading
 import uuid
 import warnings
 from contextlib import closing, suppress
+from pathlib import Path
 from typing import Any, Callable, Coroutine, Dict, Iterator, List, Optional, Tuple, cast
 
 import pytest
@@ -33,6 +35,7 @@ from . import _async_tx, _loop
 from ._declared import DTSS_E_STATE
 from ._exceptions import Error, Refused, Rejected
 from ._inline import InlineHub, Run
+from ._outbox import LOCKED_S
 from ._postgres import REF_LABEL, Row, _Reader, commit_probe, driver_of
 from ._records import View, Work
 from ._row_check import check_row
@@ -195,13 +198,22 @@ class Inline(InlineHub):
 def _sqlite_commit_probe(tx: sqlite3.Connection) -> Callable[[], bool]:
     """Return a function that reports whether the current transaction has committed."""
     ref = uuid.uuid4().hex
-    tx.execute("CREATE TEMP TABLE IF NOT EXISTS dtss_inline(ref TEXT)")
-    tx.execute("INSERT INTO dtss_inline VALUES (?)", (ref,))
+    with closing(tx.cursor()) as cursor:
+        cursor.row_factory = None
+        file = os.fsdecode(cursor.execute("PRAGMA database_list").fetchall()[0][2])
+        # The connection may be closed after its commit, so the mark is stored in the file, like a row of an outbox.
+        cursor.execute(f"CREATE {'' if file else 'TEMP'} TABLE IF NOT EXISTS dtss_inline(ref TEXT)")
+        cursor.execute("INSERT INTO dtss_inline VALUES (?)", (ref,))
+
+    def has_mark(connection: sqlite3.Connection) -> bool:
+        return bool(connection.execute("SELECT 1 FROM dtss_inline WHERE ref = ?", (ref,)).fetchall())
 
     def committed() -> bool:
         with suppress(sqlite3.OperationalError):  # A rollback may have taken the table with it.
-            if not tx.in_transaction:
-                return bool(tx.execute("SELECT 1 FROM dtss_inline WHERE ref = ?", (ref,)).fetchall())
+            if not file:
+                return not tx.in_transaction and has_mark(tx)
+            with closing(sqlite3.connect(Path(file).as_uri() + "?mode=rw", uri=True, timeout=LOCKED_S)) as reader:
+                return has_mark(reader)
         return False
     return committed
 

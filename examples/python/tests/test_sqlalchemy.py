@@ -5,6 +5,7 @@ import os
 
 import dtss
 import pytest
+from dtss.testing import dtss_inline  # noqa: F401
 
 sqlalchemy = (importlib.import_module if os.environ.get("CI") else pytest.importorskip)("sqlalchemy")
 orm = importlib.import_module("sqlalchemy.orm")
@@ -97,3 +98,55 @@ def test_a_step_that_commits_and_then_reads_is_recorded(memory, shop, change):
 
     job, runs = run_step(memory, shop, commit)
     assert (job.state, job.attempts, runs) == ("succeeded", 2, 1)
+
+
+def run_step_after(q, shop, pending, function):
+    """Call a step while its caller has an unflushed change, and commit afterwards. Return the job."""
+    step = q.step(name="step", key=lambda session, order: 1)(lambda session, order: function(session, order) and None)
+
+    @q.task
+    def task():
+        with orm.Session(shop[0]) as session:
+            order = session.get(shop[1], 1)
+            pending(session, order)
+            step(session, order)
+            session.commit()
+
+    job = task.submit()
+    q.work(until_idle=True)
+    return job.info()
+
+
+def read(session, order):
+    return session.query(type(order)).all()
+
+
+@pytest.mark.parametrize("pending", ["add", "assign", "delete"])
+def test_a_step_may_flush_the_changes_of_its_caller(memory, shop, pending):
+    job = run_step_after(memory, shop, CHANGES[pending], read)
+    assert (job.state, job.error) == ("succeeded", None)
+
+
+@pytest.mark.parametrize("order_of_calls", ["change", "change, read", "read, change"])
+@pytest.mark.parametrize("change", CHANGES)
+def test_a_change_of_the_caller_does_not_hide_one_of_the_step(memory, shop, change, order_of_calls):
+    def write(session, order):
+        for call in order_of_calls.split(", "):
+            (read if call == "read" else CHANGES[change])(session, order)
+
+    job = run_step_after(memory, shop, lambda session, order: setattr(order, "email", "the caller's"), write)
+    assert "its changes are in an open SQLAlchemy transaction" in job.error
+
+
+def test_the_fixture_sees_a_commit_whose_connection_is_closed(place, dtss_inline):  # noqa: F811
+    echo = dtss.open().task(name="echo")(lambda value: value)
+    with orm.Session(sqlalchemy.create_engine("sqlite:///shop.db", poolclass=sqlalchemy.pool.NullPool)) as session:
+        lost = echo.submit("lost", tx=session)
+        session.rollback()
+        kept = echo.submit("kept", tx=session)
+        with pytest.raises(dtss.Uncommitted):
+            kept.result()
+        session.commit()
+    assert kept.result() == "kept"
+    with pytest.raises(dtss.Uncommitted):
+        lost.result()
