@@ -1926,7 +1926,7 @@ class attempt : public detail::declinable<attempt>
 	}
 	/* What f returns, a string: it is called unless an earlier attempt of this task has done a step of that name, and recorded
 	 * before this returns. A step that f calls is stored as "name/inner". A repeated name fails the task without further
-	 * attempts, unless the earlier call has failed. See dtss_steps(7). */
+	 * attempts, unless the earlier call has failed. DTSS_E_FENCED: stopping() is true, so f was not called. See dtss_steps(7). */
 	template <class F> std::string step(const std::string &name, F f, problem &why)
 	{
 		detail::step_scope scope(this, name);
@@ -1945,9 +1945,19 @@ class attempt : public detail::declinable<attempt>
 		name_guard guard = { *this, scope.name, false };
 
 		rc = resume(scope.name, name, value);
+		if (rc == 0 && stopping()) {
+			why.set(DTSS_E_FENCED);
+			why.text = "step \"" + scope.name +
+				   "\" was not started: the task was cancelled, has timed out or has lost its lease";
+			return value;
+		}
 		if (rc == 0) {
 			value = f();
 			rc = record(scope.name, value);
+			if (rc == DTSS_E_TOO_BIG) {
+				refuse_large(scope.name, value.size(), why);
+				return value;
+			}
 		}
 		if (dtss_error_is_outage(rc))
 			outage_ = true;
@@ -2058,6 +2068,8 @@ class attempt : public detail::declinable<attempt>
 #endif
 		if (!refusal_.empty())
 			fatal(refusal_);
+		if (has_unrecorded_step_ && failed() && control_ == DTSS_CONTROL_NONE)
+			control_ = DTSS_CONTROL_FATAL; /* A retry would repeat the step's work. */
 	}
 
 	/* Spans one request for a step or an input. If it takes a second, an outage has used up part of the timeout. */
@@ -2231,6 +2243,21 @@ class attempt : public detail::declinable<attempt>
 				      "give each call its own name, for example by including its arguments";
 	}
 
+	/* Sets the error of a step that has done its work. A task's error is cut off, so the problem follows the fix. */
+	void refuse_large(const std::string &name, std::size_t size, problem &why)
+	{
+		has_unrecorded_step_ = true;
+		why.set(DTSS_E_TOO_BIG);
+		why.text = "a step has run, and a retry runs it again; ";
+		if (size > DTSS_STEP_VALUE_LEN_MAX)
+			why.text += "return less, such as an ID: the limit is " +
+				    std::to_string(DTSS_STEP_VALUE_LEN_MAX) + " bytes, but there are " +
+				    std::to_string(size);
+		else
+			why.text += "return smaller values, or split the task: its steps exceed their total limit";
+		why.text += " in step \"" + name + "\"";
+	}
+
 	dtss_request append_request(std::uint32_t stream, std::uint64_t offset, const std::string &data) const
 	{
 		dtss_request request = dtss_request();
@@ -2289,17 +2316,18 @@ class attempt : public detail::declinable<attempt>
 	int exit_code_;
 	dtss_control control_ = DTSS_CONTROL_NONE;
 	std::uint64_t delay_ms_ = 0;
-	bool interrupted_ = false;                      /* stop() has ended one of the handler's waits. */
-	std::atomic<bool> outage_{ false };             /* An outage has made one of the handler's calls fail. */
-	std::atomic<bool> stalled_{ false };            /* An outage has delayed a step or an input. */
-	std::atomic<bool> unscoped_{ false };           /* data 0.2: the recorded steps have no enclosing names. */
-	std::mutex steps_mutex_;                        /* protects the next three */
-	std::map<std::uint32_t, std::string> warnings_; /* the detail of each reason */
-	std::map<std::string, std::string> parents_;    /* the enclosing step of each step that runs or has succeeded */
-	std::string refusal_;                           /* the error of a repeated step name */
-	std::mutex book_mutex_;       /* protects the next three, and is taken before the core's lock */
-	std::string book_;            /* the completed steps of this and earlier attempts, encoded */
-	std::size_t book_stored_ = 0; /* the bytes of those that this attempt has stored */
+	bool interrupted_ = false;                       /* stop() has ended one of the handler's waits. */
+	std::atomic<bool> outage_{ false };              /* An outage has made one of the handler's calls fail. */
+	std::atomic<bool> stalled_{ false };             /* An outage has delayed a step or an input. */
+	std::atomic<bool> unscoped_{ false };            /* data 0.2: the recorded steps have no enclosing names. */
+	std::atomic<bool> has_unrecorded_step_{ false }; /* A step has run, but its value is too large. */
+	std::mutex steps_mutex_;                         /* protects the next three */
+	std::map<std::uint32_t, std::string> warnings_;  /* the detail of each reason */
+	std::map<std::string, std::string> parents_; /* the enclosing step of each step that runs or has succeeded */
+	std::string refusal_;                        /* the error of a repeated step name */
+	std::mutex book_mutex_;                      /* protects the next three, and is taken before the core's lock */
+	std::string book_;                           /* the completed steps of this and earlier attempts, encoded */
+	std::size_t book_stored_ = 0;                /* the bytes of those that this attempt has stored */
 	bool book_is_known_ = false;
 	/* The core uses the rest under its lock, after the handler has returned. */
 	problem append_error_;

@@ -5,6 +5,7 @@ package dtss
 import (
 	"bytes"
 	"context"
+	"fmt"
 	"sync"
 )
 
@@ -16,6 +17,8 @@ const (
 		"give each call its own name, for example by including its arguments"
 	uncommittedTask = "step %q cannot be stored: it has submitted a task in a transaction that is still open, " +
 		"and a rollback would lose that task; commit inside the step, or submit outside it"
+	// A task's error is cut off, so the problem follows the fix.
+	unrecordedStep = "step %.40q has run, and a retry runs it again; %s: %v"
 )
 
 // A book has the steps that are done, as in man page dtss_steps(7):
@@ -38,6 +41,8 @@ type attemptKey struct{}
 //
 // A step that f calls is stored as "name/inner", so it differs from a step of the same name elsewhere. If f starts goroutines
 // that call steps, use StepContext.
+//
+// If ctx is done, Step returns ctx.Err() instead of calling f. If the result of f cannot be stored, the error is Fatal.
 //
 // Pass the handler's context as ctx. With any other context, Step calls f and stores nothing.
 func Step[T any](ctx context.Context, name string, f func() (T, error)) (T, error) {
@@ -81,6 +86,9 @@ func runStep[T any](ctx context.Context, a *Attempt, full, name string, f func(c
 		return value, nil
 	}
 	if err == nil {
+		err = ctx.Err() // The work is no longer wanted, and its result could not be stored.
+	}
+	if err == nil {
 		value, err = f(context.WithValue(ctx, stepKey{}, full))
 	}
 	// A finished transaction fails the query without reaching the database.
@@ -91,16 +99,22 @@ func runStep[T any](ctx context.Context, a *Attempt, full, name string, f func(c
 		return value, err
 	}
 	text, err := encodeStep(value)
-	if err != nil { // A retry would repeat the side effects of f.
-		return value, Fatal(fail(-2, "step %q: %v", full, err))
+	if err != nil {
+		return value, unrecorded(ErrInvalid, full, "return a value that JSON preserves", err.Error())
 	}
 	if len(text) > stepMax {
-		return value, fail(-3, "step %q: the result is %d bytes, but the limit is %d", full, len(text), stepMax)
+		return value, unrecorded(ErrTooBig, full, "return less, such as an ID",
+			fmt.Sprintf("the result is %d bytes, but the limit is %d", len(text), stepMax))
 	}
 	if len(text) < stepMax {
 		text = append(text, scopedMark)
 	}
 	return value, a.record(ctx, full, text)
+}
+
+// unrecorded returns the error for a step that has done its work. It is fatal, because a retry would repeat that work.
+func unrecorded(kind *Error, name, fix, problem string) error {
+	return Fatal(fail(kind.Code, unrecordedStep, name, fix, problem))
 }
 
 // resume returns the stored value of a step, or nil.
@@ -194,7 +208,8 @@ func (a *Attempt) record(ctx context.Context, name string, value []byte) error {
 		steps := append(a.book.steps, stepFormat, byte(len(value)), byte(len(value)>>8))
 		steps = append(append(append(steps, name...), 0), value...)
 		if len(steps) > stepsMax {
-			return fail(-3, "step %q: the task's steps would total %d bytes, but the limit is %d", name, len(steps), stepsMax)
+			return unrecorded(ErrTooBig, name, "return smaller values, or split the task",
+				fmt.Sprintf("the task's steps would total %d bytes, but the limit is %d", len(steps), stepsMax))
 		}
 		if a.offline != nil {
 			a.book.steps = steps

@@ -409,6 +409,7 @@ DTSS_API int dtss_job_warn(struct dtss_job *job, uint32_t reason, const char *de
  * Returns 1 if an earlier attempt has recorded the step, and otherwise 0. With 1 it returns the step's value, followed by
  * a NUL byte. Free the value with free(). ret_value and ret_len may be NULL.
  * DTSS_E_STATE: this attempt has already recalled or recorded the step, so the job fails without further attempts.
+ * DTSS_E_FENCED: the step has no record and must not start, because the job was cancelled, timed out or lost its lease.
  */
 DTSS_API int dtss_job_recall(struct dtss_job *job, const char *step, void **ret_value, size_t *ret_len);
 

@@ -44,7 +44,7 @@ class BadTransaction(Error):
 
 class Stopped(BaseException):
     """
-    Raised in a job that times out, is cancelled or loses its lease; in a thread, only while it waits for a job.
+    Raised in a job that times out, is cancelled or loses its lease; in a thread, only by a step or a wait for a job.
 
     `reason` is "timeout", "shutdown" after the worker's stop timeout, or "cancel", which includes a lost lease.
     """

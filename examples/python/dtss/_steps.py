@@ -24,11 +24,11 @@ from contextlib import contextmanager, suppress
 from typing import Any, Callable, Counter, Dict, Iterator, List, NamedTuple, Optional, Set, Tuple, Union
 
 from . import _declared as c
-from . import _numbers, _packed, _step_django, _step_tx, _zones
+from . import _deferred, _numbers, _packed, _step_django, _step_tx, _zones
 from ._attempt import Attempt, _Declined, current, log, running
 from ._call import Shape, from_json, is_interactive, is_json, name_of, to_result
 from ._control import Fatal
-from ._exceptions import Error, Refused, Unstorable, outages
+from ._exceptions import Error, Refused, Stopped, Unstorable, outages
 from ._interrupt import aside
 from ._models import UnknownField
 from ._packed import unpack_step
@@ -45,6 +45,10 @@ USE_KEY = ("identify each call with @q.step(key=...); a retry of this job then r
            "that it cannot recognize")
 
 _defined: Dict[str, Set[str]] = {}  # the identities of this process's steps, by short name
+
+
+class TooLarge(Unstorable):
+    """The result of a step exceeds its limit."""
 
 
 class Path(NamedTuple):
@@ -270,10 +274,15 @@ class Steps:
                     if error.code != c.DTSS_E_TOO_BIG:
                         raise
                     self.unsent.pop()
-                    raise Unstorable(f"step {name} cannot be recorded: the steps of one job are limited to "
-                                     f"{c.DTSS_STEPS_BYTES_MAX} bytes in total") from None
+                    raise _unrecorded(name, "return smaller values, or split the job", "the steps of one job are "
+                                      f"limited to {c.DTSS_STEPS_BYTES_MAX} bytes in total") from None
                 self.unsent, self.values[name] = [], value
             return self.values[name]
+
+
+def _unrecorded(name: str, fix: str, problem: object) -> Unstorable:
+    """Return the error for a step that has done its work. A job's error is cut off, so the problem comes last."""
+    return Unstorable(f"step {name:.40} has run, and a retry runs it again; {fix}: {problem}")
 
 
 def _is_flat(name: str, value: bytes) -> bool:
@@ -452,11 +461,24 @@ class Step:
         except UnknownField as error:
             raise _Declined(error) from None
 
-    def pack(self, attempt: Attempt, call: Call, result: Any) -> Tuple[str, bytes]:
+    def pack(self, call: Call, result: Any) -> Tuple[str, bytes]:
+        """Return the name and the value of the call's record, or raise Unstorable."""
+        try:
+            return self._pack(call, result)
+        except Unstorable as problem:
+            if isinstance(problem, TooLarge):
+                fix = "return less, such as an ID"
+            elif self.signature.return_annotation is self.signature.empty:
+                fix = "annotate its return type, or return JSON"
+            else:
+                fix = "return its annotated type, or JSON"
+            raise _unrecorded(call.name, fix, problem) from None
+
+    def _pack(self, call: Call, result: Any) -> Tuple[str, bytes]:
         """A value that leaves no room for the digests needs the full name."""
         what, result = f"the result of step {call.name}", _numbers.scalars(result)
         try:
-            value = to_result(result, what, c.DTSS_STEP_VALUE_LEN_MAX)
+            value = _to_value(result, what, c.DTSS_STEP_VALUE_LEN_MAX)
             mark = _packed.typed_step_prefix() if self.shape.restores("return", result) else b""
         except Unstorable as refusal:
             if self.signature.return_annotation is self.signature.empty or is_json(result):
@@ -465,10 +487,17 @@ class Step:
             mark = _packed.typed_step_prefix(data, self.shape.stamps("return"))
             result = json.loads(json.dumps(data))
         if mark:
-            value = mark + to_result(result, what, c.DTSS_STEP_VALUE_LEN_MAX - len(mark))
+            value = mark + _to_value(result, what, c.DTSS_STEP_VALUE_LEN_MAX - len(mark))
         value += call.digest + digest(call.path.full)
         name = call.name if len(value) <= c.DTSS_STEP_VALUE_LEN_MAX else _fit(call.path.full)
         return name, value[:c.DTSS_STEP_VALUE_LEN_MAX]
+
+
+def _to_value(result: Any, what: str, limit: int) -> bytes:
+    value = to_result(result, what, sys.maxsize)
+    if len(value) > limit:
+        raise TooLarge(f"{what} is {len(value)} bytes; the limit is {limit}")
+    return value
 
 
 def _report(attempt: Attempt, text: str) -> None:
@@ -487,6 +516,17 @@ def _steps_of(attempt: Attempt) -> Steps:
             with outages("read the job's steps"):
                 attempt._steps = Steps(attempt)
         return attempt._steps
+
+
+def _must_not_start(attempt: Attempt) -> bool:
+    """
+    Whether the attempt was cancelled, has timed out or has lost its lease. A job may still finish during a shutdown.
+    A caller that is handling the stop's exception is cleaning up, so its steps run.
+    """
+    if not attempt._must_stop() or attempt._host.stop_reason(attempt._work) == "shutdown":
+        return False
+    is_cleanup = isinstance(sys.exc_info()[1], (Stopped, _deferred.load("asyncio").CancelledError))
+    return not is_cleanup and attempt.stopping  # After this read, the attempt cannot succeed.
 
 
 @contextmanager
@@ -525,6 +565,9 @@ def _sync_wrapper(step: Step) -> Callable[..., Any]:
             if unpack_step(call.stored).is_transactional:
                 steps.watch_unrecorded(call, {})
             return step.unpack(attempt, call.stored)
+        if _must_not_start(attempt):
+            raise Stopped(f"step {call.name} was not started, because the job has to stop",
+                          reason=attempt._host.stop_reason(attempt._work))
         before = _step_django.marks()
         try:
             with _inside(attempt, steps, call):
@@ -532,7 +575,7 @@ def _sync_wrapper(step: Step) -> Callable[..., Any]:
         except Exception:
             steps.watch_unrecorded(call, before)
             raise
-        return step.unpack(attempt, steps.complete(call, before, *step.pack(attempt, call, result)))
+        return step.unpack(attempt, steps.complete(call, before, *step.pack(call, result)))
 
     return call_step
 
@@ -551,13 +594,15 @@ def _async_wrapper(step: Step) -> Callable[..., Any]:
                 await _in_django(steps.watch_unrecorded, call, {})
             return step.unpack(attempt, call.stored)
         before = await _in_django(_step_django.marks) or {}
+        if _must_not_start(attempt):
+            raise _deferred.load("asyncio").CancelledError()
         try:
             with _inside(attempt, steps, call):
                 result = await function(*args, **kwargs)
         except Exception:
             await _in_django(steps.watch_unrecorded, call, before)
             raise
-        packed = step.pack(attempt, call, result)
+        packed = step.pack(call, result)
         if _step_django.has_django():
             return step.unpack(attempt, await _in_django(steps.complete, call, before, *packed))
         return step.unpack(attempt, await aside(steps.record, *packed))

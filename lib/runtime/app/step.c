@@ -47,6 +47,11 @@ int dtss_job_recall(struct dtss_job *job, const char *step, void **ret_value, si
 		return rc;
 	pthread_mutex_lock(&job->lock);
 	rc = app_step_find(job, step, &link);
+	/* Unlike dtss_job_stopping(), this ignores a shutdown, during which the job may still finish. */
+	if (rc == 0 && *link == NULL && hub_stopping(job->app->hub, job->work->fence) > 0)
+		rc = app_fail(DTSS_E_FENCED,
+			      "step \"%s\" must not start: the job was cancelled, has timed out or has lost its lease",
+			      step);
 	if (rc == 0 && *link != NULL && (*link)->fence == job->work->fence)
 		rc = app_step_refuse(job, step);
 	if (rc == 0 && *link != NULL)

@@ -92,6 +92,38 @@ inline void repeated_step(dtss::node &jobs, const std::string &)
 	std::cout << dtss_task_state_name(jobs.wait(jobs.submit(with_attempts(3))).state) << "\n";
 }
 
+inline void step_after_cancel(dtss::node &jobs, const std::string &)
+{
+	std::promise<std::string> seen;
+
+	jobs.work(1, [&](dtss::attempt &a) {
+		const auto charge = [] { return "charged"; };
+		dtss::problem why;
+
+		jobs.cancel(a.task());
+		while (!a.stopping())
+			std::this_thread::sleep_for(std::chrono::milliseconds(1));
+		const std::string value = a.step("charge", charge, why);
+
+		seen.set_value(value + (why ? dtss_errname(why.code) : ""));
+	});
+	jobs.wait(jobs.submit(dtss::task()));
+	std::cout << seen.get_future().get() << "\n";
+}
+
+inline void large_step(dtss::node &jobs, const std::string &)
+{
+	jobs.work(1, [](dtss::attempt &a) {
+		a.step(std::string(240, 'n'), [] {
+			std::cout << "charged\n";
+			return std::string(5000, 'x');
+		});
+	});
+	const std::string error = jobs.wait(jobs.submit(with_attempts(3))).detail;
+
+	std::cout << error.substr(0, error.find(':')) << "\n";
+}
+
 inline void warnings(dtss::node &, const std::string &path)
 {
 	dtss::options options;
@@ -355,6 +387,8 @@ inline int run(const std::string &path, const std::string &name)
 		{ "nested_steps", nested_steps },
 		{ "steps_of_0_2", steps_of_0_2 },
 		{ "repeated_step", repeated_step },
+		{ "step_after_cancel", step_after_cancel },
+		{ "large_step", large_step },
 		{ "warnings", warnings },
 		{ "own_warning", own_warning },
 		{ "different_handlers", different_handlers },

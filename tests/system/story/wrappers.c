@@ -186,6 +186,8 @@ static const struct {
 	{ "nested_steps", "paid seller, paid courier, paid bank\n" },
 	{ "steps_of_0_2", "paid by 0.2, paid bank\n" },
 	{ "repeated_step", "no stock\npaid once for a\nstep \"order\" was already\nfailed\n" },
+	{ "step_after_cancel", "DTSS_E_FENCED\n" },
+	{ "large_step", "charged\na step has run, and a retry runs it again; return less, such as an ID\n" },
 	{ "warnings", "lower_limit\nrefused: lower_limit\nsucceeded ignored_field\nstrict ignored_field\n" },
 	{ "own_warning", "stored: task 1 ran without dry_run\n" },
 	{ "different_handlers", "40\n" },

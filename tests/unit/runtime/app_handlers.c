@@ -363,6 +363,29 @@ START_TEST(a_handler_reports_progress_and_learns_of_a_cancellation)
 }
 END_TEST
 
+static int start_step_when_stopped(struct dtss_job *job, void *ctx)
+{
+	if (dtss_job_attempt(job) == 1) {
+		SUCCEEDS(dtss_job_record(job, "reserve", NULL, 0));
+		return 1;
+	}
+	SUCCEEDS(dtss_app_cancel(app, dtss_job_id(job)));
+	EVENTUALLY(dtss_job_stopping(job) != 0);
+	RETURNS(dtss_job_recall(job, "reserve", NULL, NULL), 1, "");
+	RETURNS(dtss_job_recall(job, "charge", NULL, NULL), DTSS_E_FENCED, "must not start");
+	app_increment(ctx);
+	return 1;
+}
+
+START_TEST(no_step_starts_after_a_cancellation)
+{
+	dtss_task_id id = run(start_step_when_stopped, 1, "", JOB_OPTIONS(.retries = 1, .backoff_ms = 1));
+
+	RETURNS(dtss_app_wait(app, id, APP_WAIT_MS), DTSS_E_FAILED, "cancelled");
+	app_await(&runs, 1);
+}
+END_TEST
+
 /* The payload selects the outcome. */
 static int warn_about_values(struct dtss_job *job, void *ctx)
 {
@@ -747,6 +770,7 @@ static void add_tests(TCase *tcase)
 	tcase_add_loop_test(tcase, an_invalid_delay_fails_the_attempt, 0, 2);
 	tcase_add_test(tcase, a_snooze_needs_no_retry);
 	tcase_add_test(tcase, a_handler_reports_progress_and_learns_of_a_cancellation);
+	tcase_add_test(tcase, no_step_starts_after_a_cancellation);
 	tcase_add_test(tcase, a_handler_stores_warnings_with_any_outcome);
 	tcase_add_test(tcase, a_handler_learns_of_its_timeout);
 	tcase_add_test(tcase, a_snooze_does_not_hide_a_timeout);
