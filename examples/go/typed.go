@@ -113,8 +113,12 @@ func (k Kind[In, Out]) Handle(ctx context.Context, a *Attempt) ([]byte, error) {
 // ErrInvalid if the arguments would not arrive equal.
 func (k Kind[In, Out]) Task(in In) (t Task, err error) {
 	t = k.task
+	var zones string
 	if t.Payload, err = json.Marshal(in); err == nil {
 		err = findLoss(in, k.receiver)
+	}
+	if err == nil {
+		zones, err = headerForZones(in, t.Payload)
 	}
 	if err != nil {
 		return t, fail(ErrInvalid.Code, "payload: %v", err)
@@ -128,6 +132,10 @@ func (k Kind[In, Out]) Task(in In) (t Task, err error) {
 		concurrency, rates := t.Concurrency, t.Rates
 		configure(in, &t)
 		t.Concurrency, t.Rates = mergeLimits(concurrency, t.Concurrency), mergeLimits(rates, t.Rates)
+	}
+	if zones != "" {
+		t.Headers = clone(t.Headers)
+		t.Headers[zonesHeader] = zones
 	}
 	if k.isPython {
 		err = t.tagCall()

@@ -32,10 +32,10 @@ func (IgnoreUnknownFields) ignoreUnknownFields() {}
 // A decoding is like json.Unmarshal, but keeps large integers in interfaces, and compares the decoded value with its JSON.
 type decoding struct {
 	text      []byte
-	defaults  map[string]any    // The members of the outermost object that the submitter has not set.
-	zones     map[string]string // See zonesOf.
-	rawInputs []string          // See Attempt.
-	isReader  bool              // The program has asked for a result, of which it may read only some fields.
+	defaults  map[string]any   // The members of the outermost object that the submitter has not set.
+	zones     map[place]string // See zonesOf.
+	rawInputs []string         // See Attempt.
+	isReader  bool             // The program has asked for a result, of which it may read only some fields.
 
 	checked        bool            // The text has been searched for invalid Unicode.
 	texts          map[string]bool // See isText.
@@ -62,7 +62,7 @@ func (a *Attempt) decodeArguments(into any) error {
 		if submitted == nil {
 			submitted = a.Payload
 		}
-		d.zones = zonesOf(submitted, header)
+		d.zones = zonesOf(submitted, header, rootName(reflect.TypeOf(into).Elem()))
 	}
 	_, isJob := into.(valueHolder)
 	if string(d.text) == "null" && reflect.TypeOf(into).Elem().Kind() == reflect.Struct && !isJob {
@@ -164,8 +164,8 @@ func (d *decoding) value(v reflect.Value, data any, path string) {
 			d.noteChange("%s is the integer %s, which the type %v would round; use an integer type", path, number, v.Type())
 		}
 	case kind == reflect.String:
-		if text, _ := data.(string); d.takeSuffix(text) != "" {
-			v.SetString(text)
+		if text, _ := data.(string); d.takeSuffix(text) != "" || strings.HasSuffix(text, ownSuffix) {
+			v.SetString(withoutOwnZone(text))
 		}
 		d.checkText(v.String(), path)
 	case kind == reflect.Pointer:
@@ -181,6 +181,10 @@ func (d *decoding) value(v reflect.Value, data any, path string) {
 			if found := v.MapIndex(key); found.IsValid() {
 				element.Set(found)
 				d.value(element, item, path+"."+name)
+				if plain := withoutOwnZone(name); plain != name && key.Kind() == reflect.String {
+					v.SetMapIndex(key, reflect.Value{})
+					key = mapKey(key.Type(), plain)
+				}
 				v.SetMapIndex(key, element)
 			}
 		}
@@ -294,14 +298,19 @@ func (d *decoding) untyped(data any, path string) any {
 	case string:
 		d.takeSuffix(data) // The data still has it.
 		d.checkText(data, path)
+		return withoutOwnZone(data)
 	case []any:
 		for i := range data {
 			data[i] = d.untyped(data[i], path)
 		}
 	case map[string]any:
-		for name := range data {
+		for name, item := range data {
 			d.checkText(name, path)
-			data[name] = d.untyped(data[name], path+"."+name)
+			if plain := withoutOwnZone(name); plain != name {
+				delete(data, name)
+				name = plain
+			}
+			data[name] = d.untyped(item, path+"."+name)
 		}
 	case json.Number:
 		f, _ := data.Float64()

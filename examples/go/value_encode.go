@@ -45,7 +45,11 @@ func encodeResult[T any](value T) ([]byte, error) {
 	if err := findLoss(value, chosenType); err != nil {
 		return lostResult(err, text), nil
 	}
-	return text, nil
+	zoned, err := withZones(value, text)
+	if err != nil {
+		return lostResult(err, text), nil
+	}
+	return zoned, nil
 }
 
 // encodeStep returns the JSON of a step's result, or an error if a retry could not restore the value from it.
@@ -53,6 +57,9 @@ func encodeStep[T any](value T) ([]byte, error) {
 	text, err := marshalResult(value)
 	if err == nil {
 		err = findLoss(value, sameType)
+	}
+	if err == nil {
+		text, err = withZones(value, text)
 	}
 	if err == nil {
 		err = (&decoding{text: text}).run(new(T))
@@ -238,21 +245,14 @@ func genericLoss(v reflect.Value) string {
 	return fmt.Sprintf(" has the type %v, which an any does not restore; %s", v.Type(), declareType)
 }
 
-// zoneLoss checks that a time is still the same with only its offset from UTC, in whole minutes. A local time is accepted,
-// because it is decoded as a local time wherever the offset agrees.
+// zoneLoss checks that a time is restored by its offset from UTC, in whole minutes, and by the name of its zone.
 func zoneLoss(t time.Time) string {
 	_, offset := t.Zone()
 	if offset%60 != 0 {
 		return " has seconds in its offset from UTC, which would be lost; pass its UTC()"
 	}
-	if t.Location() == time.UTC || t.Location() == time.Local {
-		return ""
-	}
-	const month = 30 * 24 * time.Hour
-	for distance := -12 * month; distance <= 12*month; distance += month {
-		if _, other := t.Add(distance).Zone(); other != offset {
-			return fmt.Sprintf(" would lose its time zone %v; pass its UTC(), and the zone's name in another field", t.Location())
-		}
+	if _, isKept := zoneName(t); !isKept {
+		return fmt.Sprintf(" would lose its time zone %q, which time.LoadLocation does not restore; pass its UTC()", t.Location())
 	}
 	return ""
 }

@@ -110,7 +110,7 @@ func TestAValueThatWouldChangeIsRefused(t *testing.T) {
 	refused(t, []string{"", "\xff"}, "[1] is not valid UTF-8")
 	refused(t, map[string]int{"\xff": 1}, `["\xff"] is not valid UTF-8`)
 	refused(t, dtss.Job[string]{Value: "\xff"}, "is not valid UTF-8")
-	refused(t, noonIn("Europe/Berlin"), "would lose its time zone Europe/Berlin")
+	refused(t, map[time.Time]int{noonIn("Europe/Berlin"): 1}, "would lose its time zone in a map's key")
 	refused(t, []instant{{noonIn("Australia/Sydney")}}, "[0] would lose its time zone")
 	refused(t, time.Unix(0, 0).In(time.FixedZone("", 3208)), "seconds in its offset")
 	refused(t, struct{ Token secret }{"hunter2"}, ".Token would change")
@@ -336,10 +336,55 @@ func TestAnArgumentKeepsTheZoneInItsHeader(t *testing.T) {
 	if got, err := book(runs, noon, night); got != "["+night+" "+noon+"] Europe/Berlin Europe/Paris" {
 		t.Error(got, err)
 	}
-	_, err = book(runs, noon, noon)
-	expectError(t, "two zones", err, "occurs in several time zones")
+	if got, err := book(runs, noon, noon); !strings.HasSuffix(got, "Europe/Berlin Europe/Paris") {
+		t.Error(got, err)
+	}
 	_, err = book(`[["Europe/Berlin",1e18]]`, noon, night)
-	expectError(t, "edited", err, "has been edited")
+	expectError(t, "edited", err, "have been edited")
+}
+
+func TestATimeKeepsItsNamedZone(t *testing.T) {
+	type meeting struct {
+		Times  []time.Time `json:"times"`
+		ByRoom map[int]*time.Time
+		Input  dtss.Job[time.Time]
+		Text   string
+	}
+	berlin, london := noonIn("Europe/Berlin"), noonIn("Europe/London")
+	times := []time.Time{berlin, berlin.In(noonIn("Europe/Paris").Location()), berlin.UTC(), noonIn("Asia/Tokyo"), berlin.Local()}
+	sent := meeting{times, map[int]*time.Time{7: &london}, dtss.Job[time.Time]{Value: berlin}, berlin.Format(time.RFC3339)}
+	describe := func(m meeting) (text string) {
+		for _, at := range append(m.Times[:4:4], *m.ByRoom[7], m.Input.Value) {
+			text += fmt.Sprint(at, at.Location())
+		}
+		return fmt.Sprint(text, m.Times[4].AddDate(0, 6, 0).Unix(), m.Text)
+	}
+	kind := dtss.Define(dtss.Task{Name: "meet", Attempts: 2}, func(ctx context.Context, in meeting) (meeting, error) {
+		return dtss.Step(ctx, "s", func() (meeting, error) { return in, nil })
+	})
+	task, err := kind.Task(sent)
+	if plain, _ := json.Marshal(sent); err != nil || string(task.Payload) != string(plain) {
+		t.Fatalf("the payload is %s: %v", task.Payload, err)
+	}
+	job := dtsstest.New(kind.Handle, task)
+	job.CrashAfter("s")
+	if last := job.Run(ctx); last.Err != nil || len(job.Results) != 2 {
+		t.Fatalf("%d attempts: %v", len(job.Results), last.Err)
+	}
+	if got, err := dtsstest.Call(ctx, kind, sent); err != nil || describe(got) != describe(sent) {
+		t.Errorf("%v arrives as %v: %v", sent, got, err)
+	}
+
+	ctx, jobs := serve(t, dtss.Names{"echo": dtss.Func(echo[time.Time])}.Handle)
+	if got, err := dtss.Call[time.Time](ctx, jobs, dtss.Task{Name: "echo"}, berlin); got.Location().String() != "Europe/Berlin" {
+		t.Error(got, err)
+	}
+	if got, err := dtss.Call[string](ctx, jobs, dtss.Task{Name: "echo"}, berlin); got != sent.Text {
+		t.Error(got, err)
+	}
+	if got, err := dtss.Call[any](ctx, jobs, dtss.Task{Name: "echo"}, berlin); got != sent.Text {
+		t.Error(got, err)
+	}
 }
 
 // resumed returns the error of an attempt that reads the text as the stored invoice of a step.

@@ -7,55 +7,94 @@ import (
 	"encoding/json"
 	"reflect"
 	"regexp"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
 )
 
-// This file restores the time zones that Python sends; see "Time zones" in dtss_results(7).
+// This file restores the time zones that Python and Go send; see "Time zones" in dtss_results(7).
 
 const (
 	zonesHeader = "dtss-zones"
 	timePattern = `\d{4}-\d\d-\d\dT[\d:.]+(?:Z|[+-][\d:.]+)`
-	unclearZone = "?" // The header has several zones for the text of a time, or does not fit the payload.
+	unclearZone = "?"         // The header does not fit the payload.
+	ownSuffix   = "[_dtss=1]" // It follows a zone that a package has added, and that is not part of a program's own string.
 )
 
 var (
 	plainTime = regexp.MustCompile(`^` + timePattern + `$`)
 	// zonedTime matches a whole JSON string that is a time with a suffix of RFC 9557, such as "[Europe/Berlin]".
-	zonedTime = regexp.MustCompile(`([^\\]|^)"(` + timePattern + `)\[[\w/+-]+\]"`)
+	zonedTime = regexp.MustCompile(`([^\\]|^)"(` + timePattern + `)\[[\w/+-]+\](?:\[_dtss=1\])?"`)
 )
 
-// zonesOf returns the zone for the text of each time in a payload, or "" for a fixed offset.
-func zonesOf(payload []byte, header string) map[string]string {
+// A place identifies a time in a JSON text. A key has the path of its object.
+type place struct{ path, text string }
+
+// A foundTime is a key or a string of a JSON text that is a time.
+type foundTime struct {
+	place
+	argument string // the member of the outermost object that contains it, or "" if the text is not an object
+	end      int    // the position of its closing quotation mark
+	zone     string
+}
+
+// zonesOf returns the zone of each time in a payload, or "" for a fixed offset. The paths start with root.
+func zonesOf(payload []byte, header, root string) map[place]string {
 	var runs map[string][][2]any // for each argument, pairs of a zone and the number of successive times that have it
-	var arguments map[string]json.RawMessage
-	if json.Unmarshal([]byte(header), &runs) != nil || json.Unmarshal(payload, &arguments) != nil {
+	if json.Unmarshal([]byte(header), &runs) != nil || !json.Valid(payload) {
 		return nil // The header is about other arguments, from a handler that has copied its own headers.
 	}
-	zones := map[string]string{}
-	for name, argument := range arguments {
-		times := timesIn(argument)
-		for i, zone := range expandRuns(runs[name], len(times)) {
-			if other, isRepeated := zones[times[i]]; isRepeated && other != zone {
-				zone = unclearZone
-			}
-			zones[times[i]] = zone
+	zones := map[place]string{}
+	for argument, times := range byArgument(timesIn(payload, root)) {
+		for i, zone := range expandRuns(runs[argument], len(times)) {
+			zones[times[i].place] = zone
 		}
 	}
 	return zones
 }
 
-// timesIn returns the keys and strings of valid JSON that are times, in their order.
-func timesIn(text []byte) (times []string) {
+// timesIn returns the times in valid JSON, in their order. The paths start with root.
+func timesIn(text []byte, root string) (times []foundTime) {
 	decoder := json.NewDecoder(bytes.NewReader(text))
 	decoder.UseNumber()
-	for token, err := decoder.Token(); err == nil; token, err = decoder.Token() {
+	note := func(token json.Token, path, argument string) {
 		if s, _ := token.(string); plainTime.MatchString(s) {
-			times = append(times, s)
+			times = append(times, foundTime{place: place{path, s}, argument: argument, end: int(decoder.InputOffset()) - 1})
 		}
 	}
+	var scan func(path, argument string)
+	scan = func(path, argument string) {
+		token, _ := decoder.Token()
+		if _, isContainer := token.(json.Delim); !isContainer {
+			note(token, path, argument)
+			return
+		}
+		for i := 0; decoder.More(); i++ {
+			if token == json.Delim('[') {
+				scan(path+"["+strconv.Itoa(i)+"]", argument)
+				continue
+			}
+			key, _ := decoder.Token()
+			name, _ := key.(string)
+			if note(key, path, argument); path == root {
+				scan(path+"."+name, name)
+			} else {
+				scan(path+"."+name, argument)
+			}
+		}
+		_, _ = decoder.Token() // the closing bracket
+	}
+	scan(root, "")
 	return times
+}
+
+func byArgument(times []foundTime) map[string][]foundTime {
+	groups := map[string][]foundTime{}
+	for _, found := range times {
+		groups[found.argument] = append(groups[found.argument], found)
+	}
+	return groups
 }
 
 // expandRuns returns the zones of an argument's n times.
@@ -97,17 +136,25 @@ func (d *decoding) takeSuffix(text string) string {
 		return ""
 	}
 	d.zonesLeft--
-	return text[strings.IndexByte(text, '[')+1 : len(text)-1]
+	return text[strings.IndexByte(text, '[')+1 : strings.IndexByte(text, ']')]
+}
+
+// withoutOwnZone returns the text for a receiver that is not a time. Only a zone that a package has added is removed.
+func withoutOwnZone(text string) string {
+	if strings.HasSuffix(text, ownSuffix) && zonedTime.MatchString(`"`+text+`"`) {
+		return text[:strings.IndexByte(text, '[')]
+	}
+	return text
 }
 
 // restoreZone moves a decoded time into the zone that its sender has named, if any.
 func (d *decoding) restoreZone(t *time.Time, text, path string) {
 	name := d.takeSuffix(text)
 	if name == "" {
-		name = d.zones[text]
+		name = d.zones[place{path, text}]
 	}
 	if name == unclearZone {
-		d.noteChange("%s has been edited, or occurs in several time zones; pass it in UTC", path)
+		d.noteChange("the times around %s have been edited, so their zones are unknown; submit a new task", path)
 	}
 	if name == "" || name == unclearZone {
 		return

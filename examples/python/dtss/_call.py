@@ -136,7 +136,7 @@ def _describe(name: str) -> str:
 
 
 def from_json(text: Optional[bytes]) -> Any:
-    return None if text is None else json.loads(text)
+    return None if text is None else json.loads(_zones.plain_json(text))
 
 
 class Shape:
@@ -512,7 +512,7 @@ class Shape:
             return _packed.lost_result(f"{what} cannot be restored: {error}\n{text.decode()}", DTSS_RESULT_LEN_MAX)
         stamps = {**self.stamps("return"), **_order.stamps_of(set(map(type, _equality.parts_in(value))))}
         mark = b"" if form is Form.PLAIN else _packed.suffix_for(data, form, sorted(stamps))
-        text = _packed.mark_text(to_result(from_json(text), what, DTSS_RESULT_LEN_MAX - len(mark)), value, data)
+        text = _packed.mark_text(to_result(json.loads(text), what, DTSS_RESULT_LEN_MAX - len(mark)), value, data)
         return to_result(text + mark, what, DTSS_RESULT_LEN_MAX, raw=True)
 
     def _return_annotation(self) -> Any:

@@ -255,7 +255,7 @@ def _adapted(data: Returned, annotation: Any, kind: type) -> Returned:
 
 
 def _decode_class(data: Any, kind: type, arguments: Tuple[Any, ...], origin: Origin) -> Any:
-    data = untyped(data) if type(data) in (Number, Unset) else data
+    data = untyped(data) if type(data) in (Number, Unset) or kind is type(data) is str else data
     if kind in SCALARS:
         return float(data) if kind is float and data in _numbers.SPECIAL else _expect(data, *SCALARS[kind] or (kind,))
     if codec_of(kind) is PATH:
@@ -328,9 +328,11 @@ def untyped(data: Any) -> Any:
     if isinstance(data, tuple):
         raise ValueError("a tuple becomes a list")
     if type(data) is dict:
-        return {str(key): untyped(item) for key, item in data.items()}
+        return {_zones.plain_text(str(key)): untyped(item) for key, item in data.items()}
     if isinstance(data, list):
         return list(map(untyped, data))
+    if type(data) is str:
+        return _zones.plain_text(data)
     return float(data) if type(data) is Number else str(data) if type(data) is Unset else data
 
 

@@ -292,7 +292,7 @@ def _spliced(payload: bytes, results: Dict[bytes, Any]) -> bytes:
             raise Error(f"the result of job {int(id)}: {reason}")
     texts = _splice.replacements(payload, results)
     _check_size(len(payload) + sum(len(texts[found[1]]) - len(found[0]) for found in REFERENCE.finditer(payload)))
-    return REFERENCE.sub(lambda found: texts[found[1]], payload)
+    return REFERENCE.sub(lambda found: _zones.plain_json(texts[found[1]]), payload)
 
 
 def _producer(queue: Queue, work: Work, id: bytes) -> Producer:

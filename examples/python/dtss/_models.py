@@ -157,7 +157,7 @@ def _with_zones(value: Any, data: Any) -> Any:
     elif isinstance(data, str) and (found := _zones.WITH_ZONE.fullmatch(data)):
         if isinstance(value, datetime) and value.tzinfo:
             return _zones.in_zone(value, found[2])
-        return data if value == found[1] else value
+        return _zones.plain_text(data) if value in (data, found[1]) else value
     elif _has_fields(value, data):
         for key, item in _places(value, data):
             object.__setattr__(value, names_of(kind)[key], _with_zones(item, data[key]))
@@ -244,12 +244,14 @@ def _is_other_version(problem: Dict[str, Any], kind: Any, data: Any) -> bool:
 
 def _parse(kind: Any, whole: Any) -> Any:
     """Pydantic rejects the name of a zone in a datetime, but a field of another type may need it."""
-    try:
+    stripped = _zones.stripped(whole)
+    if stripped == whole:
         return _validate(kind, whole)
+    try:
+        model = _validate(kind, whole)
     except ValueError:
-        if (stripped := _zones.stripped(whole)) == whole:
-            raise
-    return _with_zones(_validate(kind, stripped), whole)
+        model = _validate(kind, stripped)
+    return _with_zones(model, whole)
 
 
 def _check_fields(value: Any, data: Dict[str, Any], needs_unset: bool) -> None:

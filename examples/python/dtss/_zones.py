@@ -2,8 +2,9 @@
 """
 Carries the time zone of a datetime, whose RFC 3339 text has only an offset.
 
-A result or a step has the zone's name in the text, as in RFC 9557: "2027-03-27T09:00:00+01:00[Europe/Berlin]". Keys
-compare payloads, so the zones of arguments travel in a header, from which the worker makes the same text.
+A result or a step has the zone's name in the text, as in RFC 9557: "2027-03-27T09:00:00+01:00[Europe/Berlin][_dtss=1]".
+The second suffix tells it from a program's own string, so that a reader that wants no datetime can remove the zone.
+Keys compare payloads, so the zones of arguments travel in a header, from which the worker makes the same text.
 """
 from __future__ import annotations
 
@@ -16,7 +17,9 @@ from typing import Any, Callable, List, Optional, Tuple, Union, cast
 
 _TIMESTAMP = r"\d{4}-\d\d-\d\dT[\d:.]+(?:Z|[+-][\d:.]+)"
 TIMESTAMP = re.compile(_TIMESTAMP)
-WITH_ZONE = re.compile(rf"({_TIMESTAMP})\[([\w/+-]+)\]")
+WITH_ZONE = re.compile(rf"({_TIMESTAMP})\[([\w/+-]+)\](?:\[_dtss=1\])?")
+OWN_SUFFIX = "[_dtss=1]"
+_OWN_SUFFIX_BYTES, _OWN_ZONE = OWN_SUFFIX.encode(), re.compile(rb'\[[\w/+-]+\]\[_dtss=1\](?=")')
 # The modules that can look up a zone, and their functions for it. Python 3.8 lacks the first.
 DATABASES = ("zoneinfo", "ZoneInfo"), ("backports.zoneinfo", "ZoneInfo"), ("pytz", "timezone"), ("dateutil.tz", "gettz")
 
@@ -101,12 +104,22 @@ def _mapped(data: Any, change: Callable[[str], str]) -> Any:
 
 def attached(data: Any) -> Any:
     """Return the data with the text of RFC 9557 in place of each Zoned."""
-    return _mapped(data, lambda text: f"{text}[{text.zone}]" if isinstance(text, Zoned) else text)
+    return _mapped(data, lambda text: f"{text}[{text.zone}]{OWN_SUFFIX}" if isinstance(text, Zoned) else text)
 
 
 def stripped(data: Any) -> Any:
     """Return the data with the text of RFC 3339 in place of that of RFC 9557."""
     return _mapped(data, lambda text: found[1] if (found := WITH_ZONE.fullmatch(text)) else text)
+
+
+def plain_text(text: str) -> str:
+    """Return a string without the zone that a package has added, if any."""
+    return found[1] if text.endswith(OWN_SUFFIX) and (found := WITH_ZONE.fullmatch(text)) else text
+
+
+def plain_json(text: bytes) -> bytes:
+    """Apply plain_text() to each string of a JSON text."""
+    return _OWN_ZONE.sub(b"", text) if _OWN_SUFFIX_BYTES in text else text
 
 
 def _timestamps(data: Any) -> List[str]:
@@ -135,6 +148,6 @@ def with_runs(data: Any, runs: Runs) -> Any:
 
     def attach(text: str) -> str:
         zone = next(zones) if TIMESTAMP.fullmatch(text) else ""
-        return f"{text}[{zone}]" if zone else text
+        return f"{text}[{zone}]{OWN_SUFFIX}" if zone else text
 
     return _mapped(data, attach)

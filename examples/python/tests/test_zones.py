@@ -56,7 +56,7 @@ def test_a_replayed_step_and_a_result_without_an_annotation_keep_the_zone(memory
     assert finish(replaying(memory, datetime, EVE, datetime).submit()) == repr(EVE)
     first = returning(memory, Any, EVE).submit()
     assert finish(taking(memory, datetime).submit(first)) == repr(first.result_as(datetime)) == repr(EVE)
-    assert json.loads(memory.job(first.id, raw=True).result()) == TEXT
+    assert json.loads(memory.job(first.id, raw=True).result()) == TEXT + "[_dtss=1]"
 
 
 def test_the_payload_has_no_zone_so_that_keys_match_the_jobs_of_0_9(on_file):
@@ -89,3 +89,18 @@ def test_a_zone_that_cannot_be_carried_is_an_error(memory):
         fails(take.submit(returning(memory, Any, value).submit()), "would lose its zone")
     with pytest.raises(dtss.Error, match="argument value: the names of the time zones take more than"):
         echo_of(memory, List[datetime]).submit([EVE, LONDON] * 500)
+
+
+def test_a_reader_that_wants_no_datetime_gets_only_the_offset(on_file, pydantic):
+    """This is how Go sends a time, beside a string of the program's own."""
+    Times = pydantic.create_model("Times", at=(str, ...), note=(str, ...))
+    expected = {"at": EVE.isoformat(), "note": TEXT}
+    stored = json.dumps({"at": TEXT + "[_dtss=1]", "note": TEXT}).encode()
+    finish(made := on_file.task(name="go", raw=True)(lambda payload: stored).submit(b""))
+    del on_file.tasks["go"]
+    source = on_file.job(made.id)
+    assert source.result() == source.result_as(Dict[str, str]) == expected
+    assert dict(source.result_as(Times)) == expected
+    assert finish(on_file.task(name="read")(lambda value: value).submit(source)) == expected
+    headers = {"dtss-nil": "empty", "dtss-zones": '{"value":[["Europe/Berlin",1]]}'}
+    assert finish(foreign(on_file, "read(value)", json.dumps({"value": expected}).encode(), headers=headers)) == expected

@@ -141,6 +141,10 @@ func build[T any](description any) (value T) {
 	switch into := any(&value).(type) {
 	case **big.Int:
 		*into, _ = new(big.Int).SetString(description.([]any)[1].(string), 10)
+	case *[]time.Time:
+		for _, item := range natural(description).([]any) {
+			*into = append(*into, item.(time.Time))
+		}
 	case *record:
 		*into = recordOf(natural(description))
 	case *wider:

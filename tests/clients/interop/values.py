@@ -161,8 +161,8 @@ FAMILIES = (
     Family("duration", "duration", duration, PYTHON_AND_GO, LANGUAGES),
     Family("bytes", "bytes", binary, supported=PYTHON_AND_GO),
     Family("decimal", "decimal", decimal, PYTHON, LANGUAGES),
-    Family("time", "time", zoned_time, PYTHON_AND_GO, PYTHON),
-    Family("times", "times", times, PYTHON, LANGUAGES),
+    Family("time", "time", zoned_time, PYTHON_AND_GO, LANGUAGES),
+    Family("times", "times", times, PYTHON_AND_GO, LANGUAGES),
     Family("set", "set", integer_set, ("python", "typescript"), PYTHON),
     Family("float", "float", special_float, supported=PYTHON),
     Family("text", "text", broken_text),
@@ -206,7 +206,7 @@ def is_json_form(sent: Description, got: Description) -> bool:
     form = characters(got)
     if tag == "time":
         time = (EPOCH + int(content[0]) * MICROSECOND).astimezone(timezone(timedelta(seconds=content[1])))
-        return without_padding(form.removesuffix(f"[{content[2]}]")) == without_padding(time.isoformat())
+        return without_padding(form) == without_padding(time.isoformat())
     if tag == "bytes":
         data = bytes.fromhex(content)  # As a whole result of TypeScript, they are raw, and in a chain they become text.
         return form.encode() in (base64.b64encode(data), data)
