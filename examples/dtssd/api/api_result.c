@@ -12,6 +12,7 @@
 #include "common/task_spec.h"
 #include "dtssd/api/api_outcome.h"
 #include "dtssd/api/damage.h"
+#include "dtssd/api/result_zone.h"
 #include "dtssd/relay/proxy.h"
 #include "dtssd/files/api_files.h"
 #include "dtssd/runs/result_probe.h"
@@ -205,11 +206,17 @@ static void page_next(struct exchange *x)
 
 static void page_add(struct look *look, const void *bytes, size_t len)
 {
+	struct text result = { 0 };
 	char line[64];
 
-	snprintf(line, sizeof line, "{\"index\":%lld,\"bytes\":%zu}\n", (long long)look->index, len);
+	result_add_without_zones(&result, bytes, len);
+	snprintf(line, sizeof line, "{\"index\":%lld,\"bytes\":%zu}\n", (long long)look->index, result.len);
 	text_add(&look->page.body, line, strlen(line));
-	text_add(&look->page.body, len ? bytes : "", len);
+	if (result.failed)
+		text_fail(&look->page.body);
+	else
+		text_add(&look->page.body, result.len ? result.bytes : "", result.len);
+	text_fini(&result);
 }
 
 /* 409: AGAIN when that may change, else STATE. */
@@ -256,7 +263,7 @@ static void result_read(struct exchange *x, const struct dtss_answer *answer)
 	}
 	if (look->agent)
 		put_whose(&t, look);
-	text_add(&t, answer->u.log.len ? answer->u.log.data : "", answer->u.log.len);
+	result_add_without_zones(&t, answer->u.log.data, answer->u.log.len);
 	reply_result(x, &t);
 }
 

@@ -432,6 +432,12 @@ def a_result_fills_exactly_one_value():
     follower = submit(server, after=[source])
     same(one(server, max=2)["id"], follower)
     has(server.wait_state(reader, "failed")["attempts"][0]["detail"], "cannot be restored")
+    time = "2027-03-27T09:00:00+01:00"
+    own, added = time + "[Europe/Berlin]", time + "[Europe/Berlin][_dtss=1]"
+    source = submit(server)
+    act(server, one(server), "complete", result={added: [added, own]})
+    submit(server, args=[{"$job": source}], after=[source], tags=["dtss:inputs"])
+    same(one(server)["args"], [{time: [time, own]}])
 
 
 def a_lease_belongs_to_its_token():
