@@ -36,10 +36,8 @@ END_TEST
 
 /* Nothing reports these warnings any more. They keep their codes, because stored tasks have them. */
 static const uint32_t retired[] = {
-	DTSS_WARNING_LOST_OPTIONS,
-	DTSS_WARNING_REPEATED_STEP,
-	DTSS_WARNING_SCHEDULE_REVERTED,
-	DTSS_WARNING_STEP_MISMATCH,
+	DTSS_WARNING_LOST_OPTIONS,      DTSS_WARNING_REJECTED_LATE, DTSS_WARNING_REPEATED_STEP,
+	DTSS_WARNING_SCHEDULE_REVERTED, DTSS_WARNING_STEP_MISMATCH,
 };
 
 static int is_retired(uint32_t reason)

@@ -176,7 +176,7 @@ START_TEST(a_unique_key_matches_only_an_unfinished_task)
 	cli(&c, &run, "submit", "-f", file_with("{\"argv\":[\"a\"],\"key\":\"k\",\"unique\":true}"), NULL);
 	ck_assert_str_eq(run.out, "2\n");
 	cli(&c, &run, "retry", "1", NULL);
-	ck_assert_msg(run.status == 1 && strstr(run.err, "another unfinished task has its unique key"), "%s", run.err);
+	ck_assert_msg(run.status == 1 && strstr(run.err, "a unique key that no unfinished task has"), "%s", run.err);
 	cli(&c, &run, "submit", "--unique", "true", NULL);
 	ck_assert_msg(run.status != 0 && strstr(run.err, "--unique needs a key"), "%s", run.err);
 	cli(&c, &run, "submit", "-f", file_with("{\"argv\":[\"a\"],\"unique\":true}"), NULL);

@@ -236,16 +236,29 @@ START_TEST(pages_of_groups_and_schedules_are_complete)
 }
 END_TEST
 
+/* Like start_on(), but the worker stays connected, and so online. */
+static struct dtss_guest *link_running(const struct dtss_principal *worker, dtss_task_id id)
+{
+	static const char *const tags[] = { DTSS_TAG_RELEASE_2, DTSS_TAG_RELEASE_3 };
+	const struct dtss_heartbeat hb = { .name = worker->name, .max_tasks = 1, .tags = tags, .tag_count = 2 };
+	struct dtss_guest *guest = link_as(worker);
+
+	ck_assert_int_eq(link_beat(guest, hb, NULL), 0);
+	ck_assert_uint_eq(task_unredacted(id)->state, DTSS_TASK_LEASED);
+	return guest;
+}
+
 START_TEST(statistics_count_only_own_queues)
 {
 	const struct dtss_task_spec own = spec_in("a"), foreign = spec_in("b");
 	struct dtss_stats expected = { .size = sizeof expected, .slots = 1, .used = 1 };
+	struct dtss_guest *own_worker, *foreign_worker;
 
 	callers_open(_i);
 	(void)finished_as(&as_alice, &own);
 	(void)finished_as(&as_bob, &foreign);
-	(void)start_on(&as_wa, submit_as(&as_alice, &own));
-	(void)start_on(&as_wb, submit_as(&as_bob, &foreign));
+	own_worker = link_running(&as_wa, submit_as(&as_alice, &own));
+	foreign_worker = link_running(&as_wb, submit_as(&as_bob, &foreign));
 	ck_assert_int_eq(ask_as(&as_reader, (struct dtss_request){ .type = DTSS_REQUEST_STATS }), 0);
 	expected.live[DTSS_TASK_LEASED] = expected.totals[DTSS_TASK_CANCELLED] = expected.workers[DTSS_WORKER_ONLINE] =
 		1;
@@ -253,6 +266,8 @@ START_TEST(statistics_count_only_own_queues)
 	expected.seq = dtss_node_stored(callers.rig.node);
 	expected.epoch = 1;
 	ck_assert_mem_eq(callers.answer.u.stats, &expected, sizeof expected);
+	link_hang_up(own_worker);
+	link_hang_up(foreign_worker);
 }
 END_TEST
 
