@@ -50,7 +50,7 @@ func (job Job[T]) Result(ctx context.Context, j *Jobs) (out T, err error) {
 		return out, err
 	}
 	if err := decodeResult(result, &out); err != nil {
-		return out, fail(ErrCorrupt.Code, "result of task %d: %v", job.ID, err)
+		return out, refuse(ErrCorrupt.Code, "result of task %d: %v", job.ID, err)
 	}
 	return out, nil
 }

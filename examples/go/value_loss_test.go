@@ -271,6 +271,10 @@ func TestDataThatATypeCannotHoldIsAnErrorEverywhere(t *testing.T) {
 	expectError(t, "input that looks like Base64", err, "Data is text")
 	_, err = dtss.Call[int](ctx, jobs, dtss.Task{Name: "raw"}, nil)
 	expectError(t, "null result", err, "int is null")
+	_, err = dtss.Call[struct{ Amount string }](ctx, jobs, dtss.Task{Name: "raw"}, map[string]float64{"Amount": 4.2})
+	if expectError(t, "number", err, "Amount of type string"); strings.Contains(fmt.Sprint(err), "corrupt") {
+		t.Error(err)
+	}
 	_, err = dtss.Call[invoice](ctx, jobs, dtss.Task{Name: "raw"}, map[string]int{"Cents": 5})
 	expectError(t, "renamed field", err, `unknown field "Cents", and lacks the field "Amount"`)
 	wider := `{"Extra":true,` + allFields + `}`

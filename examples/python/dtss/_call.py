@@ -10,7 +10,7 @@ import sys
 from contextlib import suppress
 from typing import Any, Callable, Dict, Iterable, List, Optional, Set, Tuple
 
-from . import _convert, _equality, _json, _loss, _numbers, _order, _packed, _zones
+from . import _convert, _equality, _json, _loss, _models, _numbers, _order, _packed, _zones
 from ._annotations import annotation_of, is_exact, is_model, parts_of, signature_of
 from ._convert import Origin, Returned
 from ._declared import DTSS_RESULT_LEN_MAX, DTSS_SPEC_SMALL_MAX, DTSS_TAG_LEN_MAX
@@ -407,6 +407,10 @@ class Shape:
                 if p.name in values and p.default is not p.empty \
                         and text(values[p.name]) == text(_convert.encode(p.default)):
                     del values[p.name]
+        for name in values.keys() & self.typed.keys():
+            if _models.may_have_numeric_decimals(self._kinds(name)):
+                with suppress(Error):  # The payload may belong to another version of the code.
+                    values[name] = _models.with_numeric_decimals(self.decode(name, values[name]), values[name])
         return text(values).encode()
 
     def omitted(self, arguments: Tuple[Any, ...], named: Dict[str, Any]) -> str:

@@ -5,9 +5,11 @@ from __future__ import annotations
 import dataclasses
 import json
 import re
+import sys
 from collections import deque
 from contextlib import suppress
 from datetime import datetime
+from decimal import Decimal
 from typing import Any, Dict, Iterator, List, Optional, Set, Tuple
 
 from . import _zones
@@ -120,9 +122,20 @@ def _has_fields(value: Any, data: Any) -> bool:
     return isinstance(data, dict) and (is_model(kind) or dataclasses.is_dataclass(kind)) and not has_root(kind)
 
 
+def _writes_decimals_as_floats(kind: Any) -> bool:
+    """Whether this is a model of Pydantic 1 that has no encoder of its own for a Decimal."""
+    return is_model(kind) and not _is_v2(kind) and Decimal not in kind.__config__.json_encoders
+
+
 def _dump(model: Any) -> str:
-    return str(model.model_dump_json(by_alias=True, round_trip=True) if _is_v2(type(model))
-               else model.json(by_alias=True))
+    def keep_digits(value: Any) -> Any:
+        return str(value) if isinstance(value, Decimal) else model.__json_encoder__(value)
+
+    if _is_v2(type(model)):
+        return str(model.model_dump_json(by_alias=True, round_trip=True))
+    if _writes_decimals_as_floats(type(model)):
+        return str(model.json(by_alias=True, encoder=keep_digits))
+    return str(model.json(by_alias=True))
 
 
 def _places(value: Any, data: Any) -> List[Tuple[Any, Any]]:
@@ -134,6 +147,29 @@ def _places(value: Any, data: Any) -> List[Tuple[Any, Any]]:
     if isinstance(data, list) and isinstance(value, (list, tuple)):
         return list(zip(range(len(data)), value))
     return []
+
+
+def may_have_numeric_decimals(kinds: List[Any]) -> bool:
+    """Whether with_numeric_decimals() can change a value whose annotation consists of these types."""
+    has_decimal = any(isinstance(kind, type) and issubclass(kind, Decimal) for kind in kinds)
+    return has_decimal and any(map(_writes_decimals_as_floats, kinds))
+
+
+def with_numeric_decimals(value: Any, data: Any, is_in_model: bool = False) -> Any:
+    """data 0.9: unique keys have each Decimal of a Pydantic 1 model as a number, if that number is equal to it."""
+    if is_model(type(value)) and not is_in_model and not _writes_decimals_as_floats(type(value)):
+        return data
+    is_in_model = is_in_model or is_model(type(value))
+    if has_root(type(value)):
+        return with_numeric_decimals(getattr(value, _root_name(type(value))), data, is_in_model)
+    if is_in_model and isinstance(value, Decimal) and value.is_finite():
+        number = int(value) if 0 <= int(value.as_tuple().exponent) <= sys.float_info.max_10_exp else float(value)
+        return number if Decimal(repr(number)) == value else data
+    if is_in_model and isinstance(value, (set, frozenset)) and all(isinstance(item, Decimal) for item in value):
+        return sorted((with_numeric_decimals(item, str(item), True) for item in value), key=json.dumps)
+    for place, item in _places(value, data):
+        data[place] = with_numeric_decimals(item, data[place], is_in_model)
+    return data
 
 
 def _with_marked_zones(value: Any, data: Any) -> Any:

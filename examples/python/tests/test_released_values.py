@@ -161,3 +161,29 @@ def test_results_have_only_the_marks_of_0_5(memory):
                                       (Refund, Wide(Decimal(1), 2), b'{"amount":"1","more":2}\t \t')]:
         job = returning(memory, annotation, value).submit()
         assert finish(memory.job(job.id, raw=True)) == stored
+
+
+@pytest.mark.parametrize("digits", ["4.20", "100.00", "1500", "0.00", "12345678901234567.89", str(Decimal(100) / 3)])
+def test_a_decimal_in_a_model_keeps_its_digits(memory, pydantic, digits):
+    Price = pydantic.create_model("Price", amount=(Decimal, ...))
+    job = echo_of(memory, Price).submit(Price(amount=Decimal(digits)))
+    assert job.info().payload == b'{"value":{"amount":"%s"}}' % digits.encode()
+    assert str(finish(job).amount) == digits
+
+
+@pytest.mark.parametrize("unique", [True, False])
+def test_a_decimal_in_a_model_matches_the_job_of_0_9(on_file, pydantic, unique):
+    Bill = pydantic.create_model("Bill", amounts=(List[Decimal], ...))
+    stored = b"4.2,15" if pydantic.VERSION.startswith("1.") else b'"4.20","15"'
+    key = key_of(b'{"value": {"amounts": [%s]}}' % stored.replace(b",", b", ")) if unique else "k"
+    old = foreign(on_file, "echo0(value)", b'{"value":{"amounts":[%s]}}' % stored, "dtss:typed", key=key, unique=unique,
+                  headers={"dtss-converted": "value", "dtss-unset": ""})
+    echo = echo_of(on_file, Bill, **{"unique": True} if unique else {"key": "k"})
+    assert echo.submit(Bill(amounts=["4.20", "15"])).id == old.id
+    other = Bill(amounts=["4.2000000000000000001", "15"])
+    if unique:
+        assert echo.submit(other).id != old.id
+    else:
+        with pytest.raises(dtss.Refused, match="key"):
+            echo.submit(other)
+    assert finish(old) == Bill(amounts=["4.20", "15"])
