@@ -291,6 +291,9 @@ func (w *worker) run(ctx context.Context, a *Attempt, handle Handler) {
 		if f != nil && f.signalled {
 			w.awaitShutdown(ctx, a)
 		}
+		if f != nil && atomic.LoadInt32(&a.passedOn) != 0 {
+			w.declines.note(a, f.message, time.Now())
+		}
 		w.handled(a, took)
 		if f == nil && result != nil {
 			f = describe(w.leaveResult(a, result))

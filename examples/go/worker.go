@@ -73,6 +73,8 @@ type worker struct {
 	grace       time.Duration
 	lease       time.Duration
 	diskFull    bool // The last response reported that the scheduler's disk is full.
+
+	declines declineLog
 }
 
 func newWorker(j *Jobs) *worker {

@@ -16,7 +16,7 @@ from ._convert import Origin, Returned
 from ._declared import DTSS_RESULT_LEN_MAX, DTSS_SPEC_SMALL_MAX, DTSS_TAG_LEN_MAX
 from ._escape import escaped
 from ._exceptions import Error, Unstorable
-from ._models import UnknownField
+from ._models import UnknownField, UnknownMember
 from ._packed import Form, form_of
 from ._records import tag_prefix
 
@@ -352,6 +352,8 @@ class Shape:
 
     def _mismatch(self, name: str, error: Exception) -> Error:
         subject = f"{self.name}: {_describe(name)}"
+        if isinstance(error, UnknownMember):
+            return UnknownMember(f"{subject} does not match its type annotation: {error}")
         if isinstance(error, UnknownField):
             return UnknownField(f"{subject} does not match its type annotation: {error}; {HOW_TO_IGNORE}")
         if isinstance(error, _convert.TypesMissing):
@@ -364,7 +366,7 @@ class Shape:
         try:
             self.decode("return", from_json(result))
         except Error as error:
-            return isinstance(error, UnknownField) and self.names_a_class("return", is_model)
+            return type(error) is UnknownField and self.names_a_class("return", is_model)
         return False
 
     def adopt(self, name: str, data: Any) -> Any:

@@ -21,7 +21,7 @@ from . import _equality, _foreign, _models, _numbers, _zones
 from ._annotations import DICTS, LISTS, SETS, UNIONS, extra_of, fields_of, is_exact, is_model, split
 from ._exceptions import Error
 from ._json import Number, Reference, Unset, is_plain
-from ._models import TOLERANT, UnknownField
+from ._models import TOLERANT, UnknownField, UnknownMember
 
 T = TypeVar("T")
 SCALARS: Dict[Any, Tuple[type, ...]] = {str: (str,), int: (int, bool), float: (float, int), bool: (bool,),
@@ -354,7 +354,7 @@ def _decode_union(data: Any, members: Tuple[Any, ...]) -> Any:
             return matches[0]
     if matches:
         return _choose(data, matches)
-    kind = UnknownField if any(isinstance(problem, UnknownField) for problem in problems) else ValueError
+    kind = next((type(problem) for problem in problems if isinstance(problem, UnknownField)), ValueError)
     raise kind("no member of the union matches: " + "; ".join(map(str, problems)))
 
 
@@ -378,12 +378,15 @@ def _member(data: Any, members: Any, annotation: Any) -> Any:
     for member in members:
         if json.dumps(encode(member)) == _dumps(data):
             return member
-    raise ValueError(f"{data!r} is not a value of {annotation}")
+    may_be_new = any(isinstance(member, Enum) and type(encode(member)) is type(data) for member in members)
+    raise (UnknownMember if may_be_new else ValueError)(f"{data!r} is not a value of {annotation}")
 
 
 def _decode_key(key: Any, annotation: Any) -> Any:
     try:
         return decode(key, annotation)
+    except UnknownMember:
+        raise
     except Exception:
         text = key.value if isinstance(key, Returned) else key
         if split(annotation)[0] is Any:

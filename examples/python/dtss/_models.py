@@ -25,6 +25,10 @@ class UnknownField(Error):
     """The data comes from another version of a class."""
 
 
+class UnknownMember(UnknownField):
+    """The data comes from another version of an enum."""
+
+
 def _is_v2(kind: type) -> bool:
     return hasattr(kind, "model_dump_json")
 
@@ -321,8 +325,11 @@ def decode(whole: Any, kind: Any, needs_unset: bool = False) -> Any:
     try:
         model = _parse(kind, whole)
     except ValueError as error:
-        if any(_is_other_version(each, kind, whole) for each in getattr(error, "errors", list)()):
+        problems = getattr(error, "errors", list)()
+        if any(_is_other_version(each, kind, whole) for each in problems):
             raise UnknownField(str(error)) from None
+        if any(each["type"] in ("enum", "type_error.enum") for each in problems):
+            raise UnknownMember(str(error)) from None
         raise
     for value, data in pairs(model, whole, parsed=True):
         if _has_fields(value, data):

@@ -17,6 +17,7 @@ from typing import TYPE_CHECKING, Any, Callable, Dict, List, Optional, Protocol,
 from . import _declared as c
 from . import _signals
 from ._attempt import Attempt, failure_level, log
+from ._declines import Declines
 from ._escape import escaped
 from ._exceptions import Refused, StopReason
 from ._native import Hub
@@ -132,6 +133,7 @@ class Worker:
         self._runners: Set[Runner] = set()
         self._idle: List[SimpleQueue[Optional[Work]]] = []  # the inboxes of idle lanes
         self._notes: Dict[int, List[str]] = {}
+        self._declines = Declines()
         self._offered, self._tags = Offer(0, 0), None  # type: Offer, Optional[List[str]]
         self._taking = self._lanes_ended = False
         self._survey = threading.Event()
@@ -306,6 +308,8 @@ class Worker:
         if work.fence in self._recalled:  # Even if its function has returned a value, it may have returned early.
             # Its record is kept, because Attempt.number counts this attempt.
             outcome = outcome._replace(is_interrupted=True, is_aborted=True, keeps_record=True)
+        if outcome.is_declined and outcome.detail:
+            self._declines.note(work, outcome.detail)
         if work.fence in self._notes:
             outcome = outcome._replace(trace="".join(self._notes.pop(work.fence)) + outcome.trace)
         if outcome.trace and (outcome.succeeded or outcome.trace_offset):

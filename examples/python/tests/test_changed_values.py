@@ -102,6 +102,32 @@ def test_an_old_worker_declines_a_job_that_sets_a_new_field(place, on_file, pyda
     assert [(finish(job), codes(job)) for job in jobs] == [("new", [])] * 2
 
 
+OLD_ENUM_WORKER = """
+import enum, dtss, dtss._declines, {module} as pydantic
+dtss._declines.QUIET_S = 0
+q = dtss.open({path!r})
+Status = enum.Enum("Status", dict(OLD="old"))
+Order = pydantic.create_model("Order", status=(Status, ...))
+@q.task(name="take0")
+def bare(value: Status): pass
+@q.task(name="take1")
+def in_model(value: Order): pass
+"""
+
+
+def test_a_new_enum_member_declines_its_job_and_a_lasting_decline_warns_once(place, on_file, pydantic):
+    place.write("old.py", OLD_ENUM_WORKER.format(module=pydantic.__name__, path=str(on_file.path)))
+    Order = pydantic.create_model("Order", status=(Status, ...))
+    jobs = [taking(on_file, Status).submit(Status.PAID), taking(on_file, Order).submit(Order(status=Status.PAID))]
+    old = place.begin("-m", "dtss", "work", "old:q", "--threads", "1")
+    place.until(lambda: all(job.info().attempts > 3 for job in jobs))
+    old.terminate()
+    output = old.communicate(timeout=30)[1]
+    assert [output.count(f"({name}) has waited") for name in ("take0", "take1")] == [1, 1], output
+    assert "'paid' is not a value of" in output and "extra=" not in output
+    assert all("PAID" in finish(job) for job in jobs)
+
+
 def kinds_of_order(pydantic, **config):
     """Return a TypedDict, a model and a dataclass with the field `amount`."""
     kinds = [TypedDict("Order", {"amount": int}), dataclasses.make_dataclass("Order", [("amount", int)])]
