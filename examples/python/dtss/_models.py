@@ -325,7 +325,7 @@ def decode(whole: Any, kind: Any, needs_unset: bool = False) -> Any:
     try:
         model = _parse(kind, whole)
     except ValueError as error:
-        problems = getattr(error, "errors", list)()
+        problems: List[Dict[str, Any]] = getattr(error, "errors", list)()
         if any(_is_other_version(each, kind, whole) for each in problems):
             raise UnknownField(str(error)) from None
         if any(each["type"] in ("enum", "type_error.enum") for each in problems):

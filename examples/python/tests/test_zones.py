@@ -103,4 +103,5 @@ def test_a_reader_that_wants_no_datetime_gets_only_the_offset(on_file, pydantic)
     assert dict(source.result_as(Times)) == expected
     assert finish(on_file.task(name="read")(lambda value: value).submit(source)) == expected
     headers = {"dtss-nil": "empty", "dtss-zones": '{"value":[["Europe/Berlin",1]]}'}
-    assert finish(foreign(on_file, "read(value)", json.dumps({"value": expected}).encode(), headers=headers)) == expected
+    payload = json.dumps({"value": expected}).encode()
+    assert finish(foreign(on_file, "read(value)", payload, headers=headers)) == expected
