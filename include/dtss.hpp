@@ -556,6 +556,26 @@ class json_scanner
 	std::size_t at_ = 0;
 };
 
+/* Returns a result without the names of time zones that Python and Go add to their times; see dtss_results(7). */
+inline std::string without_zones(const std::string &result)
+{
+	const std::string end = "][_dtss=1]\"";
+	std::size_t copied = 0, at = result.find(end);
+	std::string plain;
+
+	if (at == std::string::npos || !json_scanner::is_json(result))
+		return result;
+	for (; at != std::string::npos; at = result.find(end, at + end.size())) {
+		const std::size_t start = result.find_last_of("[\"", at);
+
+		if (start == std::string::npos || result[start] != '[')
+			continue;
+		plain.append(result, copied, start - copied);
+		copied = at + end.size() - 1;
+	}
+	return plain.append(result, copied, std::string::npos);
+}
+
 /*
  * Returns the bytes that replace a reference. In a JSON payload, a result fills exactly one value, so that it cannot change
  * the other arguments; see dtss_results(7).
@@ -3227,7 +3247,7 @@ class node
 		ask(request, take, why);
 		if (why.code == DTSS_E_NOT_FOUND)
 			why = problem();
-		return bytes;
+		return detail::without_zones(bytes);
 	}
 
 	/* The text after the state. */

@@ -81,7 +81,7 @@ func runStep[T any](ctx context.Context, a *Attempt, full, name string, f func(c
 	done, err := a.resume(ctx, full, name)
 	if err == nil && done != nil {
 		if err := a.decodeStep(done, &value); err != nil {
-			return value, declineIf(err, fail(-13, "step %q: %v", full, err))
+			return value, declineIf(err, refuse(ErrCorrupt.Code, "step %q: %v", full, err))
 		}
 		return value, nil
 	}

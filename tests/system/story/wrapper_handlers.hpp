@@ -177,6 +177,10 @@ inline void splicing(dtss::node &jobs, const std::string &)
 			check(percent_decoded(payload), percent_decoded(result), percent_decoded(expected));
 	check("[{\"$job\":1}]", deep, "[" + deep + "]");
 	check("[{\"$job\":1}]", deep + ",1", "[\"" + deep + ",1\"]");
+	const std::string time = "\"2027-03-27T09:00:00+01:00", own = time + "[Europe/Berlin]\"";
+
+	check("[{\"$job\":1}]", "[" + time + "[Europe/Berlin][_dtss=1]\"," + own + "]",
+	      "[[" + time + "\"," + own + "]]");
 	dtss::task reader("echo");
 	dtss::problem why;
 
