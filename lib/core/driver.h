@@ -108,7 +108,7 @@ uint64_t key_outcome(const struct dtss_sched *s, const struct dtss_task_spec *sp
  * if there is none or the submission finds a task that can run. A task that has other dependencies, starts later or
  * expires sooner is passed over too; if no suffix is left then, the key is empty.
  */
-uint64_t unique_choose_key(const struct dtss_sched *s, const struct dtss_task_spec *spec,
+uint64_t unique_choose_key(const struct dtss_sched *s, const struct dtss_task_spec *spec, int64_t wall_ns,
 			   char ret_key[DTSS_NAME_LEN_MAX + 1]);
 /* Returns 1 if the attempt is live and its task has not been cancelled. */
 int attempt_is_wanted(const struct dtss_sched *s, dtss_task_id id, uint64_t fence);

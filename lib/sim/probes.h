@@ -144,6 +144,8 @@
 	X(SIM_PROBE_LOST_WHILE_STOPPING, "a worker was lost after it had announced its stop")                          \
 	X(SIM_PROBE_SUSPECT_ALONE, "a suspect was assigned to an idle worker")                                         \
 	X(SIM_PROBE_LOSS_REFUNDED, "a late report took a loss off the count")                                          \
+	X(SIM_PROBE_DECLARED_RESTORED, "a schedule got the definition of a running worker back")                       \
+	X(SIM_PROBE_DECLARED_UNDECIDED, "a schedule's definition waited for a suspicious worker")                      \
 	X(SIM_PROBE_CLOSED_WITH_UNTAKEN, "an embedded node closed with attempts that it had not taken")                \
 	X(SIM_PROBE_DRAINED, "a worker was drained")                                                                   \
 	X(SIM_PROBE_DRAINED_BUSY, "a worker was drained while it had work")                                            \
@@ -211,6 +213,7 @@
 	X(SIM_PROBE_UNIQUE_KNOWN, "a unique task was submitted again while it was unfinished")                         \
 	X(SIM_PROBE_UNIQUE_BYPASSED, "a unique task that no worker could run was bypassed")                            \
 	X(SIM_PROBE_UNIQUE_OVERTOOK, "a unique task for now overtook one that starts later")                           \
+	X(SIM_PROBE_UNIQUE_RENEWED, "a unique task followed an equal one that was about to expire")                    \
 	X(SIM_PROBE_UNIQUE_OUTLASTS, "a unique task followed one that can expire")                                     \
 	X(SIM_PROBE_SUBMITTER_CANCELLED, "the submission of a cancelled attempt was refused")                          \
 	X(SIM_PROBE_SUBMITTER_SUPERSEDED, "the submission of a superseded attempt was refused")                        \

@@ -122,8 +122,22 @@ static int unique_starts_later(const struct dtss_sched *s, const struct task *t,
 	return ((uint64_t)t->not_before_ns - (uint64_t)from_ns) / NS_PER_MS > spec->delay_ms + UNIQUE_SLACK_MS;
 }
 
+/*
+ * Returns 1 if t has less than a quarter of spec's start deadline left. Comparing the two expiry times instead would give every
+ * call of a steady stream its own task.
+ */
+static int unique_is_about_to_expire(const struct task *t, uint64_t deadline_ms, const struct dtss_task_spec *spec,
+				     int64_t now_ns)
+{
+	const uint64_t age_ms = now_ns > t->created_ns ? ((uint64_t)now_ns - (uint64_t)t->created_ns) / NS_PER_MS : 0;
+
+	/* A task of the same submission has no creation time yet. */
+	return t->state != DTSS_TASK_NEW && age_ms + spec->start_deadline_ms / 4 > deadline_ms;
+}
+
 /* Returns 1 if t can still expire, and has less time to start than spec asks for. */
-static int unique_expires_sooner(const struct dtss_sched *s, const struct task *t, const struct dtss_task_spec *spec)
+static int unique_expires_sooner(const struct dtss_sched *s, const struct task *t, const struct dtss_task_spec *spec,
+				 int can_follow, int64_t now_ns)
 {
 	struct dtss_task_spec old;
 
@@ -132,7 +146,10 @@ static int unique_expires_sooner(const struct dtss_sched *s, const struct task *
 	flow_peek(t, &old);
 	if (old.start_deadline_ms == 0)
 		return 0;
-	return spec->start_deadline_ms == 0 || spec->start_deadline_ms > old.start_deadline_ms + UNIQUE_SLACK_MS;
+	if (spec->start_deadline_ms == 0 || spec->start_deadline_ms > old.start_deadline_ms + UNIQUE_SLACK_MS)
+		return 1;
+	/* A singleton would lose its key, so equal calls could not be merged into it. */
+	return can_follow && !spec->singleton && unique_is_about_to_expire(t, old.start_deadline_ms, spec, now_ns);
 }
 
 /* A task that follows another one with its key must be able to become a singleton, so that the two do not overlap. */
@@ -168,7 +185,7 @@ static int unique_merges(const struct dtss_sched *s, const struct task *t, const
 		choice->overtakes = 1;
 		return 0;
 	}
-	if (unique_expires_sooner(s, t, spec)) {
+	if (unique_expires_sooner(s, t, spec, can_follow, now_ns)) {
 		choice->follows = 1;
 		return 0;
 	}
@@ -211,10 +228,10 @@ static struct unique_choice unique_choose(const struct dtss_sched *s, const stru
 	return choice;
 }
 
-uint64_t unique_choose_key(const struct dtss_sched *s, const struct dtss_task_spec *spec,
+uint64_t unique_choose_key(const struct dtss_sched *s, const struct dtss_task_spec *spec, int64_t wall_ns,
 			   char ret_key[DTSS_NAME_LEN_MAX + 1])
 {
-	return unique_choose(s, spec, unique_can_follow(spec), 0, ret_key).stranded;
+	return unique_choose(s, spec, unique_can_follow(spec), wall_ns, ret_key).stranded;
 }
 
 int unique_prepare(const struct dtss_sched *s, struct dtss_time now, struct dtss_task_spec *spec,

@@ -197,6 +197,7 @@ int node_request(struct dtss_node *n, struct dtss_time now, const struct dtss_re
 		return 0;
 	}
 	(void)node_renew(n, now); /* a leader whose term is over must not answer from memory */
+	n->wall_ns = now.wall_ns;
 	n->has_activity |= request->type == DTSS_REQUEST_SUBMIT;
 	request_act(n, now, r, request);
 	n->dirty = 1;

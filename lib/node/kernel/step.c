@@ -49,6 +49,7 @@ int dtss_node_step(struct dtss_node *node, struct dtss_time now)
 	if (!node_is_own(node))
 		return DTSS_E_FORKED;
 	node_enter(node);
+	node->wall_ns = now.wall_ns;
 	node_events_drop(node);
 	node_step_shrink(node, now);
 	node_step_parts(node, now);

@@ -3,6 +3,7 @@
 
 /* S2: a key is one task, while it lives and for key_ttl after, or until there are more than keys_max; the oldest goes
  * first. The key of a unique task ends with that task. */
+#define KEY_SLACK_NS (INT64_C(10) * 1000000000)
 #define KEY_LATE_NS (INT64_C(11) * 1000000000) /* A unique submission may start ten seconds late. */
 
 static struct judge_key *key_find(struct sim *s, const char *queue, const char *key, uint64_t task)
@@ -78,6 +79,27 @@ static int key_waits_differently(const struct judge_task *old, const struct judg
 	return memcmp(old->after, t->after, t->after_count * sizeof t->after[0]) != 0;
 }
 
+/* A retry keeps the start time of its first try, which may be far ahead of the clock of today's leader. */
+static int key_starts_later(struct sim *s, const struct judge_task *old, const struct judge_task *t)
+{
+	const struct sim_job *job = client_job(s, t->job);
+
+	if (t->singleton || !old->not_before_ns || t->not_before_ns)
+		return 0;
+	if (t->asked_hash != old->asked_hash)
+		return 1;
+	return old->retry_of && !old->fence &&
+	       old->not_before_ns - t->created_wall > (int64_t)(job->delay_ms * NS_PER_MS) + KEY_SLACK_NS;
+}
+
+/* Returns 1 if old has not run, and has less than a quarter of the start deadline of t left. */
+static int key_is_about_to_expire(const struct judge_task *old, const struct judge_task *t)
+{
+	const int64_t left_ns = old->created_wall + (int64_t)(old->deadline_ms * NS_PER_MS) - t->created_wall;
+
+	return old->deadline_ms && !judge_has_met_deadline(old) && left_ns < (int64_t)(t->deadline_ms * NS_PER_MS / 4);
+}
+
 /* A new unique task needs a reason for each unfinished one of its job. It is a singleton only to follow one of them. */
 static void key_not_merged(struct sim *s, uint64_t id)
 {
@@ -89,11 +111,14 @@ static void key_not_merged(struct sim *s, uint64_t id)
 		if (!k->task || judge_task(s, k->task)->job != t->job)
 			continue;
 		old = judge_task(s, k->task);
-		if (!t->singleton && old->not_before_ns && !t->not_before_ns && t->asked_hash != old->asked_hash) {
+		if (key_starts_later(s, old, t)) {
 			SOMETIMES(s, SIM_PROBE_UNIQUE_OVERTOOK);
 			old->overtaken_by = id;
 		} else if (t->singleton && old->deadline_ms && !t->deadline_ms) {
 			SOMETIMES(s, SIM_PROBE_UNIQUE_OUTLASTS);
+			follows = 1;
+		} else if (key_is_about_to_expire(old, t)) {
+			SOMETIMES(s, SIM_PROBE_UNIQUE_RENEWED);
 			follows = 1;
 		} else if (t->singleton && key_waits_differently(old, t)) {
 			follows = 1;

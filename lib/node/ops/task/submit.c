@@ -68,7 +68,7 @@ int node_submit_adds(const struct dtss_node *n, const struct dtss_task_spec *spe
 		if (size_import(&known, sizeof known, (const char *)specs + i * specs->size) != 0 ||
 		    dtss_spec_check(&known, NULL) != 0)
 			return DTSS_E_INVALID;
-		if (retry_keyed(n->sched, &known).v == 0)
+		if (retry_keyed(n->sched, &known, n->wall_ns).v == 0)
 			return 1;
 	}
 	return 0;

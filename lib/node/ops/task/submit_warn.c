@@ -118,7 +118,7 @@ static int submit_warn_unique(struct dtss_node *n, struct node_request *r, const
 
 	if (!(spec->flags & DTSS_SPEC_UNIQUE) || dtss_spec_check(spec, NULL) != 0)
 		return 0;
-	id = unique_choose_key(n->sched, spec, text);
+	id = unique_choose_key(n->sched, spec, n->wall_ns, text);
 	if (id == 0)
 		return unique_ignores_dependencies(n->sched, spec) &&
 		       node_warn(n, r, spec, i, DTSS_WARNING_DOUBTFUL_DEPENDENCY,

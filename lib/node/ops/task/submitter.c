@@ -74,7 +74,7 @@ static int submitter_refuse_itself(struct dtss_node *n, struct node_request *r, 
 	for (size_t i = 0; i < count && size_import(&spec, sizeof spec, (const char *)specs + i * specs->size) == 0;
 	     i++) {
 		if (!(spec.flags & DTSS_SPEC_UNIQUE) || dtss_spec_check(&spec, NULL) != 0 ||
-		    retry_keyed(n->sched, &spec).v != id)
+		    retry_keyed(n->sched, &spec, n->wall_ns).v != id)
 			continue;
 		(void)snprintf(
 			expected, sizeof expected,

@@ -62,6 +62,22 @@ START_TEST(a_call_without_an_expiry_outlasts_a_task_that_expires)
 }
 END_TEST
 
+START_TEST(an_equal_call_outlasts_a_task_that_is_about_to_expire)
+{
+	const dtss_task_id old = submit(unique(0, MINUTE_MS));
+	dtss_task_id fresh;
+
+	engine_pass(&e, MINUTE_MS - 5000);
+	fresh = submit(unique(0, MINUTE_MS));
+	ck_assert_state(&e, fresh, "blocked");
+	ck_assert_uint_eq(submit(unique(0, MINUTE_MS)).v, fresh.v);
+	engine_pass(&e, 10000);
+	ck_assert_state(&e, old, "expired");
+	ck_assert_state(&e, fresh, "ready");
+	ck_assert_uint_eq(submit(unique(0, MINUTE_MS)).v, fresh.v);
+}
+END_TEST
+
 START_TEST(a_task_that_has_started_cannot_expire_any_more)
 {
 	const dtss_task_id brief = submit(unique(0, MINUTE_MS));
@@ -114,6 +130,7 @@ Suite *suite_unit_unique_start(void)
 	tcase_add_checked_fixture(tcase, setup, engine_teardown);
 	tcase_add_loop_test(tcase, a_call_for_now_overtakes_a_later_task_without_an_overlap, 0, 2);
 	tcase_add_loop_test(tcase, a_call_without_an_expiry_outlasts_a_task_that_expires, 0, 2);
+	tcase_add_test(tcase, an_equal_call_outlasts_a_task_that_is_about_to_expire);
 	tcase_add_test(tcase, a_task_that_has_started_cannot_expire_any_more);
 	tcase_add_loop_test(tcase, a_burst_of_equal_calls_gives_one_task, 0, 3);
 	tcase_add_test(tcase, a_task_whose_delay_is_nearly_over_takes_a_call_for_now);
