@@ -23,8 +23,9 @@ static void submitter_refused(struct sim *s, const struct sim_job *job)
 	const struct dtss_submitter *submitter = &job->submitter;
 	const struct judge_task *t = judge_task(s, submitter->task.v);
 	const int is_last = t->fence == submitter->fence;
+	const int is_replaced = t->successor || judge_array_replaced(&s->judge, t);
 
-	if (!is_last || (t->successor && !t->live)) {
+	if (!is_last || (is_replaced && !t->live)) {
 		SOMETIMES(s, SIM_PROBE_SUBMITTER_SUPERSEDED);
 	} else if (submitter->detach) {
 		sim_violate(s, "S75", "the cleanup of a task's last attempt was refused", submitter->task.v,
