@@ -169,6 +169,7 @@ static void features_unload(struct dtss_node *n)
 	n->ops->prune = (struct node_prune){ 0 };
 	node_follow_forget(n);
 	node_needed_forget(n);
+	n->guests->knows_declarers = 0;
 	node_pending_forget(n);
 	(void)WITH_ACCESS(node_audit_forget(n));
 }

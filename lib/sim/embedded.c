@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
+#include "sim/disk/lasting.h"
 #include "sim/sim.h"
 
 /*
@@ -11,59 +12,11 @@
 #define EMBEDDED_RUNS 6
 
 struct embedded {
-	struct dtss_store base; /* first: a handle that outlives each run */
-	struct dtss_store *inner;
-	int crashed;
+	struct lasting_store store;
 	struct dtss_time now;
 	dtss_task_id ids[EMBEDDED_TASKS];
 	uint32_t lost_min[EMBEDDED_TASKS], lost_max[EMBEDDED_TASKS];
 };
-
-static int embedded_info(struct dtss_store *store, struct dtss_store_info *ret_info)
-{
-	struct dtss_store *inner = ((struct embedded *)store)->inner;
-
-	return inner->ops->info(inner, ret_info);
-}
-
-static int embedded_load(struct dtss_store *store, const void **ret_data, size_t *ret_len)
-{
-	struct dtss_store *inner = ((struct embedded *)store)->inner;
-
-	return inner->ops->load(inner, ret_data, ret_len);
-}
-
-static int embedded_submit(struct dtss_store *store, const struct dtss_store_op *op, uint64_t token)
-{
-	const struct embedded *e = (struct embedded *)store;
-
-	return e->crashed ? 0 : e->inner->ops->submit(e->inner, op, token);
-}
-
-static int embedded_poll(struct dtss_store *store, struct dtss_store_done *ret_done)
-{
-	struct dtss_store *inner = ((struct embedded *)store)->inner;
-
-	return inner->ops->poll(inner, ret_done);
-}
-
-static int embedded_fd(struct dtss_store *store)
-{
-	(void)store;
-	return -1;
-}
-
-/* The next run must not see the completions of this one. */
-static void embedded_close(struct dtss_store *store)
-{
-	struct dtss_store_done done = { .size = sizeof done };
-
-	while (embedded_poll(store, &done) == 1)
-		continue;
-}
-
-static const struct dtss_store_ops embedded_ops = { sizeof embedded_ops, "embedded",    embedded_info, embedded_load,
-						    embedded_submit,     embedded_poll, embedded_fd,   embedded_close };
 
 static void embedded_check(struct sim *s, const struct embedded *e, struct dtss_node *node)
 {
@@ -102,12 +55,12 @@ static void embedded_work(struct sim *s, struct embedded *e, struct dtss_node *n
 static void embedded_run(struct sim *s, struct embedded *e)
 {
 	const struct dtss_task_spec spec = { .size = sizeof spec, .name = "embedded", .retry.lost_max = 100 };
-	struct dtss_node_config cfg = { .size = sizeof cfg, .store = &e->base, .mem = &s->arena.mem };
+	struct dtss_node_config cfg = { .size = sizeof cfg, .store = &e->store.base, .mem = &s->arena.mem };
 	struct dtss_stats stats = { .size = sizeof stats };
 	struct dtss_node *node;
 
 	cfg.slots = 1 + (uint32_t)sim_choose(s, SIM_SLOTS_MAX);
-	e->crashed = 0;
+	e->store.crashed = 0;
 	e->now.mono_ns += 10 * SIM_S;
 	e->now.wall_ns += (int64_t)(10 * SIM_S);
 	DTSS_ASSERT(dtss_node_open(&node, &cfg, e->now) == 0);
@@ -115,11 +68,11 @@ static void embedded_run(struct sim *s, struct embedded *e)
 		if (e->ids[i].v == 0)
 			DTSS_ASSERT(dtss_node_submit(node, e->now, &spec, &e->ids[i]) == 0);
 	embedded_work(s, e, node, 1 + sim_choose(s, 2));
-	e->crashed = sim_choose(s, 4) == 3;
-	for (size_t i = 0; e->crashed && i < EMBEDDED_TASKS; i++)
+	e->store.crashed = sim_choose(s, 4) == 3;
+	for (size_t i = 0; e->store.crashed && i < EMBEDDED_TASKS; i++)
 		e->lost_max[i]++;
 	dtss_sched_stats(dtss_node_sched(node), &stats);
-	if (!e->crashed && stats.live[DTSS_TASK_LEASED] > 0)
+	if (!e->store.crashed && stats.live[DTSS_TASK_LEASED] > 0)
 		SOMETIMES(s, SIM_PROBE_CLOSED_WITH_UNTAKEN);
 	dtss_node_close(node);
 }
@@ -156,14 +109,14 @@ static void embedded_stall(struct sim *s, struct dtss_time now)
 
 void embedded_program(struct sim *s)
 {
-	struct embedded e = { .base.ops = &embedded_ops, .now.wall_ns = INT64_C(1700000000) * 1000000000 };
+	struct embedded e = { .now.wall_ns = INT64_C(1700000000) * 1000000000 };
 
 	if (sim_choose(s, 4) < 3 || !arena_ready(&s->arena))
 		return;
-	DTSS_ASSERT(dtss_memory_open(&e.inner, &s->arena.mem) == 0);
+	lasting_open(&e.store, &s->arena.mem);
 	for (int run = 0; run < EMBEDDED_RUNS && arena_ready(&s->arena); run++)
 		embedded_run(s, &e);
-	e.inner->ops->close(e.inner);
+	e.store.inner->ops->close(e.store.inner);
 	if (arena_ready(&s->arena))
 		embedded_stall(s, e.now);
 }

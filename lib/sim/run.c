@@ -240,6 +240,8 @@ static int run_all(struct sim *s)
 		judge_end(s);
 	if (!s->violation.id)
 		embedded_program(s);
+	if (!s->violation.id)
+		deploy_workers(s);
 	return s->arena.failed ? DTSS_E_NOMEM : 0;
 }
 

@@ -376,6 +376,10 @@ void worker_fini(struct sim *s, uint32_t index);
 
 void embedded_program(struct sim *s); /* Some runs end with it. */
 
+/* ---- deploy.c ---- */
+
+void deploy_workers(struct sim *s); /* Some runs end with it. */
+
 /* ---- the whole ---- */
 
 /* A test may set this before sim_go(). Ten workers then run only independent commands with one retry. */

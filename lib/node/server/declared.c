@@ -10,10 +10,12 @@
 #define DECLARED_PREFIX "declared/"
 #define DECLARED_START_MS 10000    /* A program may start its worker first, and then declare its schedules. */
 #define DECLARED_NOTED_MAX 1048576 /* bytes of definitions that wait for their program to become a worker */
+#define DECLARED_NAME_SIZE (sizeof DECLARED_PREFIX + LINK_CLIENT_MAX)
 
-/* A value declared/CLIENT. Its pointers are valid until that value changes. */
+/* A value declared/CLIENT. Its pointers are valid until that value or the cache of names changes. */
 struct declarer {
-	const char *value_name; /* NULL: before the first one */
+	size_t next; /* the offset of the next name in that cache */
+	const char *value_name;
 	const char *worker;
 	uint64_t incarnation;
 	struct wire_in rest; /* its declarations */
@@ -40,6 +42,47 @@ static const char *declared_definition_name(char name[DTSS_VALUE_NAME_LEN_MAX + 
 {
 	(void)snprintf(name, DTSS_VALUE_NAME_LEN_MAX + 1, "definition/%016llx", (unsigned long long)hash);
 	return name;
+}
+
+/* ---- the cache of names, because a store may have a million other values ---- */
+
+static void declarers_add(struct dtss_node *n, const char *value_name)
+{
+	char name[DECLARED_NAME_SIZE] = "";
+	const size_t len = strlen(value_name);
+
+	if (!n->guests->knows_declarers || len >= sizeof name)
+		return;
+	if (link_stream_add(&n->guests->declarers, memcpy(name, value_name, len), sizeof name) != 0)
+		n->guests->knows_declarers = 0;
+}
+
+/* Returns 1 if the cache is complete. It reads all values only once for each engine. */
+static int declarers_load(struct dtss_node *n)
+{
+	const char *name = NULL;
+	const void *data;
+	size_t len;
+
+	if (n->guests->knows_declarers)
+		return 1;
+	link_stream_fini(&n->guests->declarers);
+	link_stream_init(&n->guests->declarers, &n->mem);
+	n->guests->knows_declarers = 1;
+	while (value_after(n->sched, name, &name, &data, &len) == 0)
+		if (strncmp(name, DECLARED_PREFIX, sizeof DECLARED_PREFIX - 1) == 0)
+			declarers_add(n, name);
+	return n->guests->knows_declarers;
+}
+
+/* Removes d from the cache. The last name takes its place, and is the next one for declarer_next(). */
+static void declarers_remove(struct dtss_node *n, struct declarer *d)
+{
+	struct link_stream *names = &n->guests->declarers;
+
+	d->next -= DECLARED_NAME_SIZE;
+	names->end -= DECLARED_NAME_SIZE;
+	memmove(names->bytes + d->next, names->bytes + names->end, DECLARED_NAME_SIZE);
 }
 
 /* ---- remembering ---- */
@@ -139,7 +182,10 @@ void node_declared_store(struct dtss_guest *guest, struct dtss_time now)
 	}
 	declared_store_definitions(guest, now, &out);
 	DTSS_ASSERT(out.len <= out.cap);
-	(void)node_engine_attach(n, now, name, out.buf, out.len);
+	/* This has an event, so it is committed with the definitions even if nothing else happens. */
+	if (node_engine_put(n, now, name, out.buf, out.len) == 0 && earlier == NULL)
+		declarers_add(n, name);
+	n->dirty = 1;
 	n->mem.release(n->mem.ctx, out.buf, out.cap);
 	link_stream_fini(&guest->declared);
 	link_stream_init(&guest->declared, &n->mem);
@@ -147,14 +193,17 @@ void node_declared_store(struct dtss_guest *guest, struct dtss_time now)
 
 /* ---- reading ---- */
 
-/* Advances to the next worker, from the oldest to the newest. Returns 0 after the last. */
+/* Advances to the next worker, in any order. Returns 0 after the last. */
 static int declarer_next(const struct dtss_node *n, struct declarer *d)
 {
+	const struct link_stream *names = &n->guests->declarers;
 	const void *data;
 	size_t len;
 
-	while (value_after(n->sched, d->value_name, &d->value_name, &data, &len) == 0) {
-		if (strncmp(d->value_name, DECLARED_PREFIX, sizeof DECLARED_PREFIX - 1) != 0)
+	while (d->next < names->end) {
+		d->value_name = (const char *)names->bytes + d->next;
+		d->next += DECLARED_NAME_SIZE;
+		if (value_get(n->sched, d->value_name, &data, &len) != 0)
 			continue;
 		d->rest = wire_part(data, len);
 		d->worker = wire_get_string(&d->rest, DTSS_NAME_LEN_MAX);
@@ -189,7 +238,8 @@ struct alternatives {
 	int is_shared;    /* Another worker's value has the same definition. The rest is then incomplete. */
 	int is_uncertain; /* A worker with another definition is suspicious. */
 	int has_running;
-	uint64_t running; /* the hash of the newest running worker's definition */
+	uint64_t running;     /* the hash of the newest running worker's definition */
+	uint64_t incarnation; /* of that worker, which is its start time */
 };
 
 static struct alternatives declared_by_others(const struct dtss_node *n, const struct declarer *gone,
@@ -208,8 +258,11 @@ static struct alternatives declared_by_others(const struct dtss_node *n, const s
 			presence = declarer_presence(n, &other);
 			found.is_shared |= each.hash == own->hash;
 			found.is_uncertain |= presence == PRESENCE_UNKNOWN;
-			found.has_running |= presence == PRESENCE_RUNNING;
-			found.running = presence == PRESENCE_RUNNING ? each.hash : found.running;
+			if (presence != PRESENCE_RUNNING || other.incarnation < found.incarnation)
+				continue;
+			found.has_running = 1;
+			found.running = each.hash;
+			found.incarnation = other.incarnation;
 		}
 	}
 	return found;
@@ -263,6 +316,7 @@ static int declared_hand_over(struct dtss_node *n, struct dtss_time now, const s
 		if (is_current && others.has_running) {
 			declared_restore(n, now, others.running);
 		} else if (is_current && others.is_uncertain) {
+			n->guests->has_undecided = 1;
 			is_done = 0;
 			continue;
 		}
@@ -275,18 +329,19 @@ static int declared_hand_over(struct dtss_node *n, struct dtss_time now, const s
 
 int node_declared_settle(struct dtss_node *n, struct dtss_time now)
 {
-	char name[DTSS_VALUE_NAME_LEN_MAX + 1];
 	struct declarer d = { 0 };
+	int has_changed = 0;
 
-	if (!n->guests->may_have_departures || n->sched == NULL || n->quiet || n->leaving)
+	if (!n->guests->may_have_departures || n->sched == NULL || n->quiet || n->leaving || !declarers_load(n))
 		return 0;
+	n->guests->may_have_departures = n->guests->has_undecided = 0;
 	while (n->sched != NULL && declarer_next(n, &d)) {
 		if (declarer_presence(n, &d) != PRESENCE_GONE || !declared_hand_over(n, now, &d) || n->sched == NULL)
 			continue;
-		(void)snprintf(name, sizeof name, "%s", d.value_name);
-		if (node_engine_attach(n, now, name, NULL, 0) == 0)
-			return 1; /* The iterator pointed into that value, so the next round starts again. */
+		if (node_engine_attach(n, now, d.value_name, NULL, 0) == 0) {
+			declarers_remove(n, &d);
+			has_changed = 1;
+		}
 	}
-	n->guests->may_have_departures = 0;
-	return 0;
+	return has_changed;
 }

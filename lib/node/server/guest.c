@@ -218,6 +218,7 @@ void node_guests_close(struct dtss_node *n)
 	map_fini(&n->guests->workers, &n->mem);
 	map_fini(&n->guests->agents, &n->mem);
 	map_fini(&n->guests->subscriptions, &n->mem);
+	link_stream_fini(&n->guests->declarers);
 }
 
 /* ---- what waits for it ---- */

@@ -91,14 +91,17 @@ struct node_guests {
 	struct dtss_guest *routed;  /* the program that got the last message, and mostly gets the next; or NULL */
 	uint8_t hash_key[DTSS_IDENTITY_LEN]; /* for both maps: the identity of the store when they were last empty */
 	size_t count;
-	int may_have_departures;   /* 1: node_declared_settle() must look at the workers. */
-	size_t restorations;       /* the requests that it has made */
-	uint64_t held_seq;         /* the lowest of all their assigns; 0: none */
-	uint64_t number;           /* of the last that was told who it is */
-	struct map subscriptions;  /* the first one of each task */
-	size_t subscription_count; /* including the completions */
-	uint64_t matched_seq;      /* the last event that was compared with them */
-	uint64_t settled_seq;      /* matched_seq of the previous round: no later completion has an event up to here */
+	int may_have_departures; /* 1: node_declared_settle() must look at the workers. */
+	int has_undecided;       /* 1: It has left a schedule as it is, until a suspicious worker is back or offline. */
+	struct link_stream declarers; /* a cache of the names of the values declared/CLIENT; see declared.c */
+	int knows_declarers;          /* 1: that cache is complete. */
+	size_t restorations;          /* the requests that it has made */
+	uint64_t held_seq;            /* the lowest of all their assigns; 0: none */
+	uint64_t number;              /* of the last that was told who it is */
+	struct map subscriptions;     /* the first one of each task */
+	size_t subscription_count;    /* including the completions */
+	uint64_t matched_seq;         /* the last event that was compared with them */
+	uint64_t settled_seq; /* matched_seq of the previous round: no later completion has an event up to here */
 };
 
 /* Something was put into its out. */

@@ -87,6 +87,7 @@ static int guest_heartbeat(struct dtss_guest *guest, struct dtss_time now, struc
 	guest->incarnation = hb->incarnation;
 	node_message(n, now, message, guest->worker, 0);
 	node_declared_store(guest, now);
+	n->guests->may_have_departures |= n->guests->has_undecided; /* A suspicious worker returns without an event. */
 	if (guest->assigns.first_heartbeat == 0) {
 		n->guests->may_have_departures |= !guest->agent; /* A decision may have waited for this worker. */
 		guest->assigns.first_heartbeat = hb->number;
