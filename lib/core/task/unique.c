@@ -256,11 +256,21 @@ static size_t unique_stem_len(const char *key, size_t len)
 	return len;
 }
 
+/* The clock may have been set back between the two submissions. That alone does not make the newer task start earlier. */
+static int unique_starts_earlier(const struct task *newer, const struct task *t)
+{
+	const uint64_t set_back_ns =
+		t->created_ns > newer->created_ns ? (uint64_t)t->created_ns - (uint64_t)newer->created_ns : 0;
+
+	return newer->not_before_ns < t->not_before_ns &&
+	       (uint64_t)t->not_before_ns - (uint64_t)newer->not_before_ns > set_back_ns;
+}
+
 /* A blocked task may be waiting for t, and a held one may never run, so neither counts. */
 static int unique_has_overtaken(const struct task *other, const struct task *t)
 {
-	return other->ready.id > t->ready.id && other->not_before_ns < t->not_before_ns &&
-	       other->state != DTSS_TASK_BLOCKED && other->state != DTSS_TASK_HELD;
+	return other->ready.id > t->ready.id && unique_starts_earlier(other, t) && other->state != DTSS_TASK_BLOCKED &&
+	       other->state != DTSS_TASK_HELD;
 }
 
 int unique_is_overtaken(const struct dtss_sched *s, const struct task *t)

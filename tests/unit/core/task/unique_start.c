@@ -51,6 +51,26 @@ START_TEST(a_call_for_now_overtakes_a_later_task_without_an_overlap)
 }
 END_TEST
 
+/* The second task is created because no worker has the tag of the first. */
+START_TEST(a_clock_that_is_set_back_makes_no_task_overtake)
+{
+	static const char *const tags[] = { "nobody" };
+	struct dtss_task_spec tagged = unique(MINUTE_MS, 0), other = unique(MINUTE_MS, 0);
+	const char *const own[] = { "own" };
+	dtss_task_id first;
+
+	tagged.tags = tags;
+	other.tags = own;
+	tagged.tag_count = other.tag_count = 1;
+	engine_join(&e, "w", 1, "own");
+	first = submit(tagged);
+	e.now.wall_ns -= (int64_t)(MINUTE_MS * 1000000) / 2;
+	ck_assert_uint_ne(submit(other).v, first.v);
+	engine_pass(&e, 2 * MINUTE_MS);
+	ck_assert_state(&e, first, "ready");
+}
+END_TEST
+
 START_TEST(a_call_without_an_expiry_outlasts_a_task_that_expires)
 {
 	const dtss_task_id brief = submit(unique(0, MINUTE_MS)), lasting = submit(unique(0, _i ? 60 * MINUTE_MS : 0));
@@ -129,6 +149,7 @@ Suite *suite_unit_unique_start(void)
 
 	tcase_add_checked_fixture(tcase, setup, engine_teardown);
 	tcase_add_loop_test(tcase, a_call_for_now_overtakes_a_later_task_without_an_overlap, 0, 2);
+	tcase_add_test(tcase, a_clock_that_is_set_back_makes_no_task_overtake);
 	tcase_add_loop_test(tcase, a_call_without_an_expiry_outlasts_a_task_that_expires, 0, 2);
 	tcase_add_test(tcase, an_equal_call_outlasts_a_task_that_is_about_to_expire);
 	tcase_add_test(tcase, a_task_that_has_started_cannot_expire_any_more);
