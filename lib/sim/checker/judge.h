@@ -365,6 +365,7 @@ struct judge_key {
 /* What an agent may count on while its scheduler is away; true times. */
 struct judge_absent {
 	uint64_t epoch;                 /* the highest that it was told of */
+	uint64_t known_epoch, known_ns; /* S73: the highest whose release it has learned, and when */
 	uint64_t leave_ns, leave_epoch; /* so long it was given leave, and by whom */
 	uint64_t number;                /* the highest heartbeat that any response has named */
 	uint64_t answered_ns;           /* the last heartbeat that was answered */

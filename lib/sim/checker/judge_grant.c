@@ -288,7 +288,7 @@ void judge_grant(struct sim *s, uint64_t id, const struct dtss_event *e)
 	if (spare)
 		SOMETIMES(s, SIM_PROBE_NOTICE_SPARE);
 	grant_room(s, id, t, w, spare);
-	if (spare)
+	if (spare || (w->leased < grant_slots(s, w) && !grant_says_prefetched(s, e->fence)))
 		t->prefetched = 0;
 	else
 		judge_prefetch_grant(s, id, w);

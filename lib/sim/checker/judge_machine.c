@@ -355,6 +355,10 @@ void judge_answered(struct sim *s, uint32_t worker, const struct dtss_message *m
 		}
 	if (a->result != 0 || a->epoch < s->workers[worker].absent.epoch) /* An agent ignores older epochs. */
 		return;
+	if (a->epoch > s->workers[worker].absent.known_epoch) {
+		s->workers[worker].absent.known_epoch = a->epoch;
+		s->workers[worker].absent.known_ns = s->true_ns;
+	}
 	sent = &w->sent[a->number % JUDGE_SENT_MAX];
 	if (sent->number != a->number || sent->incarnation != a->incarnation)
 		return;

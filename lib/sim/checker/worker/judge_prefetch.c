@@ -110,6 +110,8 @@ void judge_prefetch_launched(struct sim *s, uint32_t worker, uint64_t fence)
 		return;
 	if (f->recalled)
 		sim_violate(s, "S53", "a prefetched task started after its recall", f->task, fence);
+	if (s->workers[worker].absent.known_ns == s->true_ns)
+		return; /* S73: it had a slot, and has waited for the release of a new leader like any other attempt. */
 	if (clock_now(s, SIM_PLACE_WORKERS + worker).mono_ns > f->received_ns + DTSS_PREFETCH_WAIT_MS * NS_PER_MS)
 		sim_violate(s, "S53", "a prefetched task waited too long on its worker", f->task, fence);
 }
