@@ -419,7 +419,7 @@ def workers_are_paged():
     server, api = start()
     same(api.ListWorkers(), message("dtss.v1.ListWorkersResponse")())
     server.agent("a")
-    worker, = until(lambda: api.ListWorkers().workers)
+    worker, = until(lambda: [each for each in api.ListWorkers().workers if each.max_tasks])  # It has no slots at first.
     ours, theirs = plain(worker), plain_json(server.call("/workers")["workers"][0])
     for changing in "last_seen_at", "skew_ms":
         ours[changing] = theirs[changing] = None
