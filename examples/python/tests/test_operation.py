@@ -114,7 +114,7 @@ def test_cancelling_a_job_in_a_thread_ends_its_wait(memory, monkeypatch):
         try:
             never.submit().result(timeout=30)
         except dtss.Stopped:
-            seen.append(cleanup.submit().result(timeout=30))
+            seen.append(cleanup.options(detach=True).submit().result(timeout=30))
 
     job = parent.submit()
     threading.Thread(target=lambda: waiting.wait(30) and job.cancel()).start()
