@@ -2,7 +2,7 @@
 #include "dtssd/api/result_zone.h"
 
 #include <string.h>
-#include "dtssd/lease/splice.h"
+#include "dtssd/api/splice.h"
 
 /* The end of a string such as "2027-03-27T09:00:00+01:00[Europe/Berlin][_dtss=1]". dtss.hpp has the same rule. */
 #define ZONE_END "][_dtss=1]\""

@@ -7,9 +7,9 @@
 #include "common/packed.h"
 #include "dtssd/api/job.h"
 #include "dtssd/api/lease_text.h"
+#include "dtssd/api/splice.h"
 #include "dtssd/auth/auth.h"
 #include "dtssd/http/relay.h"
-#include "dtssd/lease/splice.h"
 
 #define RESPONSE_MAX 67108864
 #define REFERENCE "{\"$job\":" /* In the payload of a task with the tag dtss:inputs, an ID and a brace follow. */

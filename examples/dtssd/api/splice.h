@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-#ifndef DTSSD_LEASE_SPLICE_H
-#define DTSSD_LEASE_SPLICE_H
+#ifndef DTSSD_API_SPLICE_H
+#define DTSSD_API_SPLICE_H
 
 #include <stddef.h>
 #include "common/text.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Keeps a dependency's result from changing the structure of a JSON payload. dtss.hpp has the same rules. */
-#include "dtssd/lease/splice.h"
+#include "dtssd/api/splice.h"
 
 #include <stdio.h>
 #include <string.h>
