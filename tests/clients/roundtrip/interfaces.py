@@ -231,7 +231,7 @@ class Cli(Interface):
     task_writes = forms.CLI.keys() - {"name", "singleton", "hold", "not_before", "delay_ms"}
     # These options set no field, are another way to write one, or need a workflow file.
     OTHERS = set("""file lines set group no-env on on-each cpus mem gpus at every on-file dry-run wait json url server
-        path token-file ca client-cert client-key upload version help max-active-runs each shared""".split())
+        path token-file ca client-cert client-key upload version help max-active-runs each shared detach""".split())
 
     def unknown(self):
         usage = self.cell.dtss("submit", "--help") + self.cell.dtss("schedule", "add", "--help")
@@ -412,7 +412,7 @@ class Cpp(Program):
     reads = {"name", "queue", "key", "owner", "payload", "labels", "headers", "priority"}
 
     def unknown(self):
-        return c_members("dtss.hpp", "task") - forms.CPP.names() - {"clear_entrypoint", "inputs"}
+        return c_members("dtss.hpp", "task") - forms.CPP.names() - {"clear_entrypoint", "inputs", "detach"}
 
     def submit(self, task):
         return self.ask(submit={**forms.CPP.write(task), "clear_entrypoint": int(task.get("entrypoint") == "")})["id"]
@@ -429,7 +429,7 @@ class Go(Program):
 
     def unknown(self):
         zero = self.ask()
-        return ((forms.GO.flat(zero["task"]).keys() - forms.GO.names() - {"Group", "AfterRefs"})
+        return ((forms.GO.flat(zero["task"]).keys() - forms.GO.names() - {"Group", "AfterRefs", "Detach"})
                 | (zero["schedule"].keys() - forms.GO_SCHEDULE.names()))
 
     def record(self, task):
@@ -465,7 +465,7 @@ class Python(Interface):
 
     def unknown(self):
         options = {*dtss._options.CHECKS, *inspect.signature(dtss.Queue.submit_container).parameters}
-        return ((options - forms.PYTHON_CONTAINER.names() - {"self", "options", "tx", "group", "when"})
+        return ((options - forms.PYTHON_CONTAINER.names() - {"self", "options", "tx", "group", "when", "detach"})
                 | (set(dtss._schedule.OPTIONS) - forms.PYTHON_SCHEDULE.names()))
 
     def options(self, task):
