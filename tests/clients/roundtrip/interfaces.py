@@ -436,6 +436,7 @@ class Go(Program):
         group = task["spec"].pop("Group")
         assert group in ("", (task["spec"]["Labels"] or {}).get("group"))
         assert not task["spec"].pop("AfterRefs")  # The outbox stores these as After.
+        assert not task["spec"].pop("Detach")  # It belongs to the request.
         return Record(task["id"], task["state"], forms.GO.read({**task["spec"], "Owner": task["owner"]}))
 
     def filter(self, filters, size, last):
