@@ -266,11 +266,25 @@ static int unique_starts_earlier(const struct task *newer, const struct task *t)
 	       (uint64_t)t->not_before_ns - (uint64_t)newer->not_before_ns > set_back_ns;
 }
 
-/* A blocked task may be waiting for t, and a held one may never run, so neither counts. */
-static int unique_has_overtaken(const struct task *other, const struct task *t)
+static int unique_has_worker(const struct dtss_sched *s, const struct task *t)
 {
-	return other->ready.id > t->ready.id && unique_starts_earlier(other, t) && other->state != DTSS_TASK_BLOCKED &&
-	       other->state != DTSS_TASK_HELD;
+	const struct requirement *needs = t->lane->requirement;
+
+	for (const struct worker *w = s->first_worker; w; w = w->next)
+		if (w->status != DTSS_WORKER_OFFLINE && !(w->entry.refuses & needs->pool.sort) &&
+		    pool_serves(&w->entry, &needs->pool) && pool_matches(&w->entry, &needs->pool))
+			return 1;
+	return 0;
+}
+
+/* A blocked task may be waiting for t. A held one may never run, and neither may one that lacks a worker while t has one. */
+static int unique_has_overtaken(const struct dtss_sched *s, const struct task *other, const struct task *t)
+{
+	if (other->ready.id <= t->ready.id || !unique_starts_earlier(other, t))
+		return 0;
+	if (other->state == DTSS_TASK_BLOCKED || other->state == DTSS_TASK_HELD)
+		return 0;
+	return !task_waits(other->state) || unique_has_worker(s, other) || !unique_has_worker(s, t);
 }
 
 int unique_is_overtaken(const struct dtss_sched *s, const struct task *t)
@@ -292,7 +306,7 @@ int unique_is_overtaken(const struct dtss_sched *s, const struct task *t)
 		}
 		text[len] = '\0';
 		k = key_find_unique(s, t->key, text);
-		if (k && unique_has_overtaken(k->task, t))
+		if (k && unique_has_overtaken(s, k->task, t))
 			return 1;
 	}
 	return 0;

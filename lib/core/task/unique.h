@@ -19,7 +19,7 @@ int unique_is_taken(const struct dtss_sched *s, const struct dtss_task_spec *spe
 int unique_prepare(const struct dtss_sched *s, struct dtss_time now, struct dtss_task_spec *spec,
 		   char key[DTSS_NAME_LEN_MAX + 1]);
 /*
- * Returns 1 if a newer task with the unique key of t was created to start before t, and is unfinished. t then stays delayed beyond
+ * Returns 1 if a newer task with the unique key of t was created to start before t, and can still run. t then stays delayed beyond
  * its start time, so that the two do not overlap. Nothing about this is stored.
  */
 int unique_is_overtaken(const struct dtss_sched *s, const struct task *t);

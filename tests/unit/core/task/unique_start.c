@@ -51,6 +51,25 @@ START_TEST(a_call_for_now_overtakes_a_later_task_without_an_overlap)
 }
 END_TEST
 
+START_TEST(an_overtaking_task_that_no_worker_can_run_holds_nothing_back)
+{
+	static const char *const tags[] = { "nobody" };
+	struct dtss_task_spec tagged = unique(0, 0);
+	dtss_task_id later, stranded;
+
+	tagged.tags = tags;
+	tagged.tag_count = 1;
+	later = submit(unique(MINUTE_MS, 0));
+	stranded = submit(tagged);
+	/* Without any worker, nothing shows yet that only one of the two can run. */
+	engine_pass(&e, 2 * MINUTE_MS);
+	ck_assert_state(&e, later, "delayed");
+	engine_join(&e, "w", 2, NULL);
+	engine_wait(&e, later, DTSS_TASK_LEASED, 1000);
+	ck_assert_state(&e, stranded, "ready");
+}
+END_TEST
+
 /* The second task is created because no worker has the tag of the first. */
 START_TEST(a_clock_that_is_set_back_makes_no_task_overtake)
 {
@@ -149,6 +168,7 @@ Suite *suite_unit_unique_start(void)
 
 	tcase_add_checked_fixture(tcase, setup, engine_teardown);
 	tcase_add_loop_test(tcase, a_call_for_now_overtakes_a_later_task_without_an_overlap, 0, 2);
+	tcase_add_test(tcase, an_overtaking_task_that_no_worker_can_run_holds_nothing_back);
 	tcase_add_test(tcase, a_clock_that_is_set_back_makes_no_task_overtake);
 	tcase_add_loop_test(tcase, a_call_without_an_expiry_outlasts_a_task_that_expires, 0, 2);
 	tcase_add_test(tcase, an_equal_call_outlasts_a_task_that_is_about_to_expire);
