@@ -45,8 +45,11 @@ class Cluster:
         """Wait for the marker of today's release. Then stop member 2, which must not start with the old release."""
         until(lambda: FINAL in self.logged(), "the upgrade is final")
         self.members.pop(2).close()
-        refusal = "newer" if self.site.kind == "postgres" else "format 6"  # The others open their replica first.
-        has(self.site.member(old, 2, None, *self.options(2)).fails(), refusal)
+        log = self.site.member(old, 2, None, *self.options(2)).fails()
+        # A replica that had applied the marker before its member stopped is refused when it is opened.
+        is_replica_refused = self.site.kind != "postgres" and "the store has format 6" in log
+        if not is_replica_refused:
+            has(log, "the data was written by a newer version")
 
     def close(self):
         for member in self.members.values():
