@@ -86,10 +86,23 @@ static uint32_t pause_after_restore(const struct dtss_node *n)
 	return DTSS_PAUSE_RESTORE;
 }
 
-/* Starts the wait if the store was restored. A node that no agent can reach has nobody to wait for. */
+/* Returns 1 if the view that has been asked for may still show a loss that needs a pause. */
+static int pause_awaits_view(const struct dtss_node *n)
+{
+	const struct node_cluster *c = n->cluster;
+
+	return c != NULL && node_store_pauses_after_loss(n) && c->view.lost == 0 &&
+	       c->read_serial <= c->standby.member_after;
+}
+
+/*
+ * Starts the wait if the store was restored. A node that no agent can reach has nobody to wait for. While the view may be older
+ * than the identity, the restore does not count as noticed, so that this leader or the next still pauses for a loss.
+ */
 static int pause_notice_restore(struct dtss_node *n, struct dtss_time now, pause_writer *write)
 {
 	const uint64_t skipped = contact_skipped_fences(n->sched);
+	const int awaits_view = pause_awaits_view(n);
 	uint8_t lineage[8 + DTSS_IDENTITY_LEN];
 	const void *old;
 	size_t len;
@@ -100,12 +113,12 @@ static int pause_notice_restore(struct dtss_node *n, struct dtss_time now, pause
 			     memcmp(old, lineage, len) != 0)) {
 		if ((n->transport != NULL || n->cluster != NULL) && !pause_was_failover(n))
 			rc = pause_store(n, now, n->pause.reasons | pause_after_restore(n), write);
-		if (rc == 0)
+		if (rc == 0 && !awaits_view)
 			rc = write(n, now, PAUSE_LINEAGE, lineage, sizeof lineage);
 	}
 	n->pause.since_ns = now.mono_ns;
 	node_pause_stranger(n, now);
-	if (rc == 0)
+	if (rc == 0 && !awaits_view)
 		memcpy(n->pause.identity, n->store_info.identity, DTSS_IDENTITY_LEN);
 	return rc;
 }

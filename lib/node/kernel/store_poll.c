@@ -56,6 +56,19 @@ void node_store_ask(struct dtss_node *n, struct node_request *r, struct dtss_sto
 		node_answer(n, r, rc, 0);
 }
 
+/* A new identity may stand for a loss that was proven after the view was read. Only a later view can tell. */
+static void node_store_identity_changed(struct dtss_node *n)
+{
+	struct node_cluster *c = n->cluster;
+	const int may_have_lost = c != NULL && c->view.fork_epoch != 0 && c->view.lost == 0;
+
+	node_dismiss_guests(n); /* They learn the new identity when they connect again. */
+	if (may_have_lost && node_store_pauses_after_loss(n)) {
+		c->standby.member_after = n->serial;
+		c->due_ns = 0;
+	}
+}
+
 void node_store_refresh(struct dtss_node *n)
 {
 	struct dtss_store_info info = { .size = sizeof info };
@@ -63,7 +76,7 @@ void node_store_refresh(struct dtss_node *n)
 	if (n->store->ops->info(n->store, &info) != 0)
 		return;
 	if (memcmp(info.identity, n->store_info.identity, DTSS_IDENTITY_LEN) != 0)
-		node_dismiss_guests(n);         /* They learn the new identity when they connect again. */
+		node_store_identity_changed(n);
 	info.reserved = n->store_info.reserved; /* The features were checked when the store was opened. */
 	n->store_info = info;
 }

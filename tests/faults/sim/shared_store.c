@@ -97,6 +97,21 @@ START_TEST(a_leader_waits_for_its_agents_after_a_loss)
 }
 END_TEST
 
+/* S38: with this seed, a loss is proven just after a new leader has read its view, so it sees the new identity first. */
+START_TEST(a_leader_pauses_for_a_loss_that_is_newer_than_its_view)
+{
+	const struct dtss_sim_config cfg = { .size = sizeof cfg, .seed = 673863424 };
+	struct dtss_sim_result result = { .size = sizeof result };
+	struct dtss_sim *sim;
+
+	ck_assert_int_eq(dtss_sim_create(&sim, &cfg, NULL), 0);
+	ck_assert_int_ge(dtss_sim_run(sim), 0);
+	dtss_sim_result(sim, &result);
+	ck_assert_msg(!result.violation, "%s: %s", result.violation, result.text);
+	dtss_sim_destroy(sim);
+}
+END_TEST
+
 static int open_memory(void *ctx, int fresh, struct dtss_store **ret_store)
 {
 	(void)ctx;
@@ -121,6 +136,7 @@ Suite *suite_sim_shared_store(void)
 	tcase_set_timeout(seeds, 120);
 	tcase_add_loop_test(seeds, a_cluster_keeps_its_guarantees, 0, (int)(sizeof scenarios / sizeof *scenarios));
 	tcase_add_loop_test(seeds, a_leader_waits_for_its_agents_after_a_loss, 0, 2);
+	tcase_add_test(seeds, a_leader_pauses_for_a_loss_that_is_newer_than_its_view);
 	tcase_add_test(seeds, a_store_under_test_cannot_be_shared);
 	suite_add_tcase(suite, seeds);
 	return suite;
