@@ -111,7 +111,9 @@ def test_a_set_may_repeat_or_have_commas(server):
     def ids(query):
         return [task["id"] for task in server.call(f"/tasks?{query}")["tasks"]]
 
-    assert ids("state=ready&state=held") == ids("state=ready,held") == ids("state=&state=held,ready") == [ready, held]
+    assert ids("state=ready&state=held") == ids("state=ready,held") == [ready, held]
+    status, error = server.probe("/tasks?state=&state=held,ready")
+    assert (status, error["field"]) == (400, "state")
     assert ids("cause=timeout&cause=cancel") == [cancelled]
     assert server.call("/runs?state=failed&state=running")["runs"] == []
     for query, field in ("state=ready&state=done", "state"), ("state=a&state=b", "state"), ("queue=a&queue=b", "queue"):
