@@ -139,11 +139,18 @@ static bool query(dtss::node &jobs, const std::string &what, char **arguments)
 /* It never asks whether it should stop. */
 static void deaf(dtss::attempt &a)
 {
-	note(a.payload().c_str(), "");
-	while (!std::ifstream("gate"))
-		nap();
+	auto pass_gate = [&a] {
+		note(a.payload().c_str(), "");
+		while (!std::ifstream("gate"))
+			nap();
+		return "";
+	};
+
+	/* The step must begin while the attempt has its lease, and is recorded afterwards. */
 	if (a.payload() == "deaf-step")
-		a.step("step", [] { return ""; });
+		a.step("step", pass_gate);
+	else
+		pass_gate();
 	std::remove(a.payload().c_str());
 	a.result("done");
 }

@@ -107,13 +107,17 @@ def end(payload):
 
 def deaf(payload):
     """It never asks whether it should stop."""
-    with suppress(dtss.Stopped):
-        note_process(payload)
-        until(Path("gate").exists)
-    if payload == b"deaf-step":
-        q.step(name="step")(lambda: None)()
+    def pass_gate():
+        with suppress(dtss.Stopped):
+            note_process(payload)
+            until(Path("gate").exists)
+
+    if payload == b"deaf-step":  # The step must begin while the attempt has its lease, and is recorded afterwards.
+        q.step(name="step")(pass_gate)()
         with suppress(TimeoutError):
             q.job(1).result(0.01)
+    else:
+        pass_gate()
     os.remove(payload)
     return b"done"
 
