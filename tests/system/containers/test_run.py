@@ -150,7 +150,7 @@ def test_a_timeout_stops_the_task(cluster):
 
 def test_a_retry_skips_completed_steps_and_leaves_a_result(cluster):
     script = """sleep 600 &
-                stamp=$(dtss step --keep stamp -- printenv DTSS_ATTEMPT)
+                stamp=$(dtss step --keep stamp -- sh -c 'echo $DTSS_ATTEMPT')
                 [ $DTSS_ATTEMPT = 2 ] && echo $stamp $DTSS_ATTEMPT >$DTSS_RESULT"""
     first = start_task(cluster, script, name="first", retry={"attempts_max": 2, "backoff_ms_min": 1})
     second = start_task(cluster, "cat $DTSS_RESULTS/first; dtss ls 2>&1 | head -n 1", after=[first])
