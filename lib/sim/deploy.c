@@ -194,7 +194,7 @@ static void deploy_act(struct sim *s, struct deploy *d)
 	else if (action < 4 || w->is_frozen)
 		w->is_frozen = !w->is_frozen;
 	else
-		deploy_stop(d, w, action % 2);
+		deploy_stop(d, w, action % 2 == 1);
 }
 
 /* ---- the check ---- */
