@@ -15,6 +15,7 @@
 #include "dtss/client/filter.h"
 #include "dtss/client/pool.h"
 #include "dtss/client/prefetch.h"
+#include "dtss/client/refusal.h"
 #include "dtss/files/files.h"
 #include "dtss/help.h"
 #include "dtss/run/each.h"
@@ -257,8 +258,10 @@ static int prepare(struct cli *cli)
 
 	if (rehearsal_forbids(cli, online) || (online && address_find(cli) != 0))
 		return -1;
-	if (online)
+	if (online) {
 		schedule_select_last_run(cli);
+		refusal_init(cli);
+	}
 	cli->terminal = isatty(STDOUT_FILENO);
 	cli->colour = cli->terminal && !(color && color[0]) && !(term && strcmp(term, "dumb") == 0);
 	return 0;

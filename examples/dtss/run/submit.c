@@ -230,31 +230,15 @@ static int submit_workflow(struct cli *cli, struct call *call, char *text, size_
 
 /* ---- a file ---- */
 
-/*
- * Tasks are kept longer than their keys. The scheduler refuses two different tasks with one key, and names the first of them
- * only if it remembers that key, so the probe finds that out and never submits anything.
- */
 static int check_expired_keys(const struct cli *cli, const struct jobs *jobs)
 {
-	json_t *first = jobs_task(jobs, 0), *queue = json_object_get(first, "queue");
-	const char *key = task_text(first, "key"), *member = "";
-	json_t *probe = json_pack("[{s:s, s:O*, s:[s]}, {s:s, s:O*, s:[s]}]", "key", key, "queue", queue, "argv",
-				  "probe 1", "key", key, "queue", queue, "argv", "probe 2");
-	char *escaped = curl_easy_escape(NULL, key, 0), path[CALL_PATH_MAX];
-	struct call call = { .quiet = 1, .advisory = 1 };
-	long long earlier;
+	json_t *first = jobs_task(jobs, 0);
+	long long earlier = 0;
+	const int has_expired = !json_object_get(first, "unique") &&
+				key_look_up(cli, task_text(first, "key"), &earlier) == KEY_EXPIRED;
 
-	snprintf(path, sizeof path, "/tasks?limit=1&order=newest&key=%s", escaped ? escaped : "");
-	(void)call_round(cli, &call, "GET", path, CALL_JSON, NULL);
-	earlier = task_number(json_array_get(json_object_get(call.json, "tasks"), 0), "id");
-	if (earlier > 0 && (json_object_get(first, "unique") || call_post(cli, &call, "/tasks", probe) == 0 ||
-			    call.status != 409 || call_rejected_task(&call, &member) != 1))
-		earlier = 0;
-	call_fini(&call);
-	curl_free(escaped);
-	json_decref(probe);
 	json_decref(first);
-	if (earlier <= 0)
+	if (!has_expired)
 		return 0;
 	return warn_request(cli->task, DTSS_WARNING_KEY_EXPIRED,
 			    "the keys from the last use of --key %s have expired, so finished tasks such as "

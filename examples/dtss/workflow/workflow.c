@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "dtss/client/refusal.h"
 #include "dtss/output/warn.h"
 #include "dtss/view/view.h"
 #include "dtss/workflow/timing.h"
@@ -59,6 +60,53 @@ void workflow_warn(struct workflow *w, const struct node *at, uint32_t reason, c
 		json_object_set_new_nocheck(w->noted, message, json_pack("[I,i]", (json_int_t)at->line, (int)reason));
 }
 
+void workflow_refuse(struct workflow *w, const struct node *at, uint32_t code, const char *fmt, ...)
+{
+	char message[SENTENCE_MAX];
+	va_list ap;
+
+	va_start(ap, fmt);
+	vsnprintf(message, sizeof message, fmt, ap);
+	va_end(ap);
+	if (!json_object_get(w->suspected, message))
+		json_object_set_new_nocheck(w->suspected, message, json_pack("[I,i]", (json_int_t)at->line, (int)code));
+}
+
+static void assign_refusals(struct workflow *w, const json_t *task)
+{
+	const char *message;
+	json_t *noted;
+
+	json_object_foreach (w->suspected, message, noted) {
+		const uint32_t code = (uint32_t)json_integer_value(json_array_get(noted, 1));
+		const int is_allowed = code != REFUSE_ALWAYS && json_lists(task, "allow", dtss_reason_code(code));
+
+		if (!is_allowed && !json_object_get(w->refusals, message))
+			json_object_set_nocheck(w->refusals, message, noted);
+	}
+	json_object_clear(w->suspected);
+}
+
+/* Returns -1 if the file is refused. */
+static int print_refusals(const struct workflow *w)
+{
+	char place[PATH_MAX + 32];
+	const char *message;
+	json_t *noted;
+	int count = 0;
+
+	refusal_name_workflow(w->name, task_text(json_array_get(w->tasks, 0), "name"));
+	json_object_foreach (w->refusals, message, noted) {
+		snprintf(place, sizeof place, "%s:%lld: ", w->path,
+			 (long long)json_integer_value(json_array_get(noted, 0)));
+		if (refuse_at(NULL, (uint32_t)json_integer_value(json_array_get(noted, 1)), place, message) == 0)
+			return 0; /* The request is a repetition. */
+		if (++count == JOBS_TOLD_MAX)
+			break;
+	}
+	return count > 0 ? -1 : 0;
+}
+
 void workflow_assign_warnings(struct workflow *w, json_t *task)
 {
 	const int is_strict = json_is_true(json_object_get(task, "strict"));
@@ -75,6 +123,7 @@ void workflow_assign_warnings(struct workflow *w, json_t *task)
 			json_object_set_nocheck(w->warnings, message, noted);
 	}
 	json_object_clear(w->noted);
+	assign_refusals(w, task);
 }
 
 /* Returns -1 if a warning belongs to a strict task. The first such warning is printed even after too many others. */
@@ -291,6 +340,8 @@ static int read_file(struct cli *cli, const char *path, char *text, size_t len, 
 				.caller = cli->task,
 				.env = json_object_get(cli->task, "env"),
 				.given = json_object_get(cli->set, "set"),
+				.suspected = json_object(),
+				.refusals = json_object(),
 				.noted = json_object(),
 				.warnings = json_object() };
 	if (tree_parse(&w->tree, text, len) != 0)
@@ -304,7 +355,8 @@ static int read_file(struct cli *cli, const char *path, char *text, size_t len, 
 		habits_check_unscheduled(w);
 	workflow_detach_tasks(w, cli->command && cli->command->flags & COMMAND_RUNS_WORKFLOW);
 	parameters_check_size(w);
-	return print_warnings(w);
+	assign_refusals(w, w->defaults);
+	return print_refusals(w) != 0 ? -1 : print_warnings(w);
 }
 
 int workflow_read(struct cli *cli, const char *path, char *text, size_t len, struct workflow *w)
@@ -330,6 +382,8 @@ void workflow_fini(struct workflow *w)
 	json_decref(w->exported);
 	json_decref(w->fixed);
 	json_decref(w->defaults);
+	json_decref(w->suspected);
+	json_decref(w->refusals);
 	json_decref(w->noted);
 	json_decref(w->warnings);
 	tree_fini(&w->tree);

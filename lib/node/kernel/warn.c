@@ -3,31 +3,76 @@
 #include <stdio.h>
 #include "codec/answer.h"
 #include "codec/cut.h"
+#include "codec/spec.h"
+#include "core/driver.h"
 #include "node/kernel/node.h"
 
-/* The warnings of a response. They are not stored. */
+/* The warnings of a response, which are not stored, and the refusals of requests that would do the wrong thing. */
+
+static int warn_has_fields(const struct dtss_task_spec *spec)
+{
+	return spec != NULL && spec->size > offsetof(struct dtss_task_spec, allow);
+}
+
+static int warn_is_allowed(const struct dtss_task_spec *spec, uint32_t reason)
+{
+	return warn_has_fields(spec) && spec->allow & DTSS_WARNING_BIT(reason);
+}
+
+/* The text may be longer than the request's own buffer for it. */
+static int warn_answer(struct dtss_node *n, struct node_request *r, uint32_t reason, const struct dtss_problem *problem)
+{
+	const char *whole = keep_string(&r->keep, problem->expected);
+
+	node_answer_words(r, problem);
+	if (whole != NULL)
+		r->answer.problem.expected = whole;
+	r->reason = reason;
+	node_answer(n, r, DTSS_E_INVALID, 0);
+	return 1;
+}
+
+static int warn_is_repetition(const struct dtss_node *n, const struct dtss_task_spec *theirs)
+{
+	struct dtss_task_spec spec;
+
+	if (theirs == NULL || size_import(&spec, sizeof spec, theirs) != 0 || spec.flags & DTSS_SPEC_UNIQUE)
+		return 0;
+	return dtss_spec_check(&spec, NULL) == 0 && submit_has_key(n->sched, &spec);
+}
+
+int node_refuse(struct dtss_node *n, struct node_request *r, const struct dtss_task_spec *spec, uint32_t reason,
+		const struct dtss_problem *problem)
+{
+	return !warn_is_repetition(n, spec) && warn_answer(n, r, reason, problem);
+}
+
+int node_refuse_guess(struct dtss_node *n, struct node_request *r, const struct dtss_task_spec *spec, uint32_t reason,
+		      const struct dtss_problem *problem)
+{
+	char text[DTSS_WARNING_LEN_MAX + 160];
+
+	if (warn_is_allowed(spec, reason))
+		return 0;
+	(void)snprintf(text, sizeof text, "%s (if this is intended, allow %s)", problem->expected,
+		       dtss_reason_code(reason));
+	return node_refuse(n, r, spec, reason, &(struct dtss_problem){ problem->field, text, problem->index });
+}
 
 int node_warn(struct dtss_node *n, struct node_request *r, const struct dtss_task_spec *spec, size_t index,
 	      uint32_t reason, const char *message)
 {
-	const int has_fields = spec != NULL && spec->size > offsetof(struct dtss_task_spec, allow);
 	struct node_warning **at = &r->warnings;
 	size_t count = 0;
 
-	if (has_fields && spec->allow & DTSS_WARNING_BIT(reason))
+	if (warn_is_allowed(spec, reason))
 		return 0;
-	if (has_fields && spec->strict) {
+	if (warn_has_fields(spec) && spec->strict) {
 		char text[DTSS_WARNING_LEN_MAX + 80];
-		const char *whole;
 
 		(void)snprintf(text, sizeof text, "no warning, but %s (to proceed, allow %s)", message,
 			       dtss_reason_code(reason));
-		node_answer_words(r, &(struct dtss_problem){ "strict", text, index });
-		if ((whole = keep_string(&r->keep, text)) != NULL)
-			r->answer.problem.expected = whole;
-		r->reason = reason;
-		node_answer(n, r, DTSS_E_INVALID, 0);
-		return 1;
+		return warn_answer(n, r, reason, &(struct dtss_problem){ "strict", text, index });
 	}
 	for (; *at != NULL && (*at)->warning.reason != reason; at = &(*at)->next)
 		count++;

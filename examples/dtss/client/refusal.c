@@ -1,0 +1,60 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss/client/refusal.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include "dtss/base/member.h"
+#include "dtss/client/key.h"
+
+static const struct cli *online;
+static char given_key[DTSS_NAME_LEN_MAX + 1];     /* the value of --key */
+static char first_key[3 * DTSS_NAME_LEN_MAX + 3]; /* the key that the request's first task derives from it */
+
+void refusal_init(const struct cli *cli)
+{
+	online = cli;
+	if (!json_object_get(cli->task, "key") || json_object_get(cli->task, "unique"))
+		return;
+	snprintf(given_key, sizeof given_key, "%s", task_text(cli->task, "key"));
+	snprintf(first_key, sizeof first_key, "%s%s", given_key, cli->file || cli->lines ? "-1" : "");
+}
+
+void refusal_name_workflow(const char *workflow, const char *task)
+{
+	if (given_key[0])
+		snprintf(first_key, sizeof first_key, "%s-%s/%s", workflow, given_key, task);
+}
+
+static int is_repetition(const json_t *task)
+{
+	const char *key = json_object_get(task, "key") ? task_text(task, "key") : first_key;
+	long long id;
+
+	if (!online || !key[0] || json_is_true(json_object_get(task, "unique")))
+		return 0;
+	return key_look_up(online, key, &id) == KEY_REMEMBERED;
+}
+
+int refuse_at(const json_t *task, uint32_t code, const char *place, const char *message)
+{
+	const int is_guess = code != REFUSE_ALWAYS;
+
+	if ((is_guess && json_lists(task, "allow", dtss_reason_code(code))) || is_repetition(task))
+		return 0;
+	if (is_guess)
+		say("%s%s (if this is intended, use --allow %s)", place, message, dtss_reason_code(code));
+	else
+		say("%s%s", place, message);
+	return -1;
+}
+
+int refuse_request(const json_t *task, uint32_t code, const char *fmt, ...)
+{
+	char message[2 * DTSS_WARNING_LEN_MAX];
+	va_list args;
+
+	va_start(args, fmt);
+	vsnprintf(message, sizeof message, fmt, args);
+	va_end(args);
+	return refuse_at(task, code, "", message);
+}
