@@ -177,6 +177,7 @@ var errorReasons = map[uint32]string{
 	225: "submitter_timed_out",
 	226: "submitter_superseded",
 	227: "submits_itself",
+	228: "history_unknown",
 }
 
 var warningCodes = map[uint32]string{
@@ -297,6 +298,7 @@ var specFields = [...]byte{
 	54: 'P', // shared_env
 	55: 'N', // no_requeue
 	56: 'N', // owner_rights
+	57: 'N', // explicit_zeros
 }
 
 // The output streams that Jobs.Output can read.

@@ -85,7 +85,8 @@
 	X(DTSS_REASON_SUBMITTER_CANCELLED, 224, "submitter_cancelled", "the submitting task was cancelled")            \
 	X(DTSS_REASON_SUBMITTER_TIMED_OUT, 225, "submitter_timed_out", "the submitting attempt has timed out")         \
 	X(DTSS_REASON_SUBMITTER_SUPERSEDED, 226, "submitter_superseded", "the submitting attempt was superseded")      \
-	X(DTSS_REASON_SUBMITS_ITSELF, 227, "submits_itself", "a unique task cannot submit itself")
+	X(DTSS_REASON_SUBMITS_ITSELF, 227, "submits_itself", "a unique task cannot submit itself")                     \
+	X(DTSS_REASON_HISTORY_UNKNOWN, 228, "history_unknown", "the scheduled time may have run already")
 
 /* The reasons for warnings have values from 300 to 363; see <dtss/warning.h>. */
 #define DTSS_WARNING_MAP(X)                                                                                            \

@@ -133,14 +133,16 @@ enum dtss_schedule_verb {
 	DTSS_SCHEDULE_REMOVE = 2, /* name; its tasks stay */
 	DTSS_SCHEDULE_PAUSE = 3,
 	DTSS_SCHEDULE_RESUME = 4,
-	DTSS_SCHEDULE_FIRE = 5, /* now, whatever it is doing; slot_ns: for that past slot, unless it has a task */
+	DTSS_SCHEDULE_FIRE = 5, /* Submits a run now, or for the past time slot_ns if that is known to have had none. */
 	DTSS_SCHEDULE_GET = 6,
 	DTSS_SCHEDULE_LIST = 7,   /* by name, behind name, at most limit */
 	DTSS_SCHEDULE_SIGNAL = 9, /* name: of a signal, and payload: runs what has it; count says how many those are */
 	DTSS_SCHEDULE_ADD = 8,    /* schedule: DTSS_E_CONFLICT if there is one of its name */
 	DTSS_SCHEDULE_FILE =
 		10, /* name, and if slot_ns is set, created then: a file has come for it, whose path is payload */
-	DTSS_SCHEDULE_CHECK = 11 /* Makes the checks of PUT that involve no other schedule. */
+	DTSS_SCHEDULE_CHECK = 11, /* Makes the checks of PUT that involve no other schedule. */
+	DTSS_SCHEDULE_FIRE_FORCED =
+		12 /* As FIRE, but also for a time whose run may have been removed from the history. */
 };
 
 struct dtss_schedule_request {

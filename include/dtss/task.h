@@ -102,6 +102,14 @@ enum dtss_spec_flag {
 	DTSS_SPEC_UNIQUE = 2
 };
 
+/* A flag has no effect while its setting has another value. */
+enum dtss_explicit_zero {
+	DTSS_ZERO_RETRIES = 1, /* retry.attempts_max is 0 or 1. */
+	DTSS_ZERO_PRIORITY = 2,
+	DTSS_ZERO_TIMEOUT = 4,
+	DTSS_ZERO_GPUS = 8 /* The task has no resource "gpu". */
+};
+
 /* When the agent pulls the image of a container task. */
 enum dtss_pull {
 	DTSS_PULL_MISSING = 0, /* only if the container engine does not have the image */
@@ -246,6 +254,8 @@ struct dtss_task_spec {
 	uint64_t no_requeue;     /* 1: the task fails if an attempt that may have started is lost or released. */
 	/* 1: the tokens of the task's attempts have all rights of the admin or operator who owns it. 0: at most a submitter's */
 	uint64_t owner_rights;
+	/* The settings whose 0 is a request, which no default of the queue replaces: a set of enum dtss_explicit_zero. */
+	uint64_t explicit_zeros;
 };
 
 /* The newest release that has added a field to a task. */

@@ -109,7 +109,8 @@
 	X(items, TEXT, _, 53, 5, COMPARED, OPTIONAL, COMMAND, DTSS_SPEC_SMALL_MAX, SQL(items, STRING)) \
 	X(shared_env, PAIRS, shared_env_count, 54, 6, IGNORED, NEEDED, OWNER, DTSS_ENV_MAX, HTTP_ONLY) \
 	X(no_requeue, NUMBER, _, 55, 6, COMPARED, NEEDED, PUBLIC, 1, SQL(no_requeue, BOOLEAN)) \
-	X(owner_rights, NUMBER, _, 56, 10, COMPARED, OPTIONAL, PUBLIC, 1, NO_SQL)
+	X(owner_rights, NUMBER, _, 56, 10, COMPARED, OPTIONAL, PUBLIC, 1, NO_SQL) \
+	X(explicit_zeros, NUMBER, _, 57, 10, IGNORED, OPTIONAL, PUBLIC, 15, C_ONLY)
 /* clang-format on */
 
 #define SPEC_SKIP(...)

@@ -2,6 +2,7 @@
 #include "common/json/json.h"
 
 #include <stdio.h>
+#include "common/json/json_zeros.h"
 #include "common/units.h"
 
 /* The resources that each agent has of itself, and the one that many machines have, asked for as people count them. */
@@ -11,7 +12,7 @@ static int ask(struct problem *p, json_t *task, const struct json_field *field, 
 	char text[64];
 
 	snprintf(text, sizeof text, "%s=%lld", name, (long long)amount);
-	return kind_resources.take(p, task, field, text);
+	return kind_task_resources.take(p, task, field, text);
 }
 
 static int cpus_take(struct problem *p, json_t *task, const struct json_field *field, const char *text)
@@ -36,8 +37,8 @@ static int gpus_take(struct problem *p, json_t *task, const struct json_field *f
 {
 	int64_t count;
 
-	if (option_number(text, 1, DTSS_RESOURCE_AMOUNT_MAX, &count) != 0)
-		return problem_set(p, DTSS_E_INVALID, "expected a positive integer");
+	if (option_number(text, 0, DTSS_RESOURCE_AMOUNT_MAX, &count) != 0)
+		return problem_set(p, DTSS_E_INVALID, "expected a positive integer or 0");
 	return ask(p, task, field, "gpu", count);
 }
 

@@ -28,7 +28,8 @@ static int spec_read(struct json_reader *r, const json_t *value, const struct js
 
 	(void)field;
 	if (assign->spec)
-		return 0; /* its bytes came first */
+		return 0;        /* its bytes came first */
+	spec.explicit_zeros = 0; /* The scheduler has applied the queue's defaults. */
 	if (rc == 0 && (rc = dtss_spec_check(&spec, &found)) != 0)
 		problem_of(&r->problem, rc, &found, -1);
 	if (rc != 0)

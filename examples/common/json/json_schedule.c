@@ -10,6 +10,7 @@
 #include "common/json/json_warning.h"
 #include "common/os/libc.h"
 #include "common/units.h"
+#include "common/json/json_zeros.h"
 
 /* Schedules, as struct dtss_schedule has them. */
 
@@ -239,8 +240,9 @@ static void task_write(struct text *t, const struct json_field *field, const voi
 
 	if (schedule->task_count > 0)
 		return;
-	text_key(t, field->name);
-	json_write(t, &json_task, schedule->task);
+	text_put_open(t, field->name, '{');
+	json_write_defined_task(t, schedule->task);
+	text_close(t, '}');
 }
 
 static json_t *task_describe(const struct json_field *field)

@@ -9,6 +9,7 @@
 #include "common/json/json_limit.h"
 #include "common/json/json_start.h"
 #include "common/json/json_warning.h"
+#include "common/json/json_zeros.h"
 
 /*
  * The fields of a task. A new one is a line in task_fields[], with its place in struct dtss_task_spec, its kind, its
@@ -94,6 +95,19 @@ static void jitter_write(struct text *t, const struct json_field *field, const v
 		return;
 	text_key(t, field->name);
 	text_truth(t, jitter == DTSS_JITTER_ON);
+}
+
+/* ---- special: retry.queue_default, which json_explicit_zeros() reads and json_write_defined_task() writes ---- */
+
+static int queue_default_read(struct json_reader *r, const json_t *value, const struct json_field *field, void *base)
+{
+	(void)field, (void)base;
+	return json_is_boolean(value) ? 0 : json_expected(r, DTSS_E_INVALID, "true or false");
+}
+
+static void queue_default_write(struct text *t, const struct json_field *field, const void *base)
+{
+	(void)t, (void)field, (void)base;
 }
 
 /* ---- special: the command line counts further attempts ---- */
@@ -231,7 +245,7 @@ static const struct json_shape rule_shape = { JSON_SHAPE("Rule", rule_fields, st
 /* A zero that somebody wrote down is no default: it is out of range. */
 static const struct json_field retry_fields[] = {
 	{ RETRY(attempts_max), .kind = &kind_number, .min = 1, .max = DTSS_ATTEMPTS_MAX,
-	  .about = "The task fails after this many failed attempts (default: 1)" },
+	  .about = "The task fails after this many failed attempts (default: the queue's, or 1)" },
 	{ RETRY(lost_max), .kind = &kind_number, .min = 1, .max = DTSS_ATTEMPTS_MAX,
 	  .about = "The task is quarantined after this many attempts were lost with their worker (default: 3)" },
 	{ RETRY(backoff_ms_min), .kind = &kind_ms, .min = 1, .max = DTSS_DURATION_MS_MAX,
@@ -251,6 +265,12 @@ static const struct json_field retry_fields[] = {
 	  JSON_MANY(struct dtss_retry, rules, rule_count),
 	  .of = &rule_shape,
 	  .about = "Rules for specific outcomes; the first matching rule applies" },
+	{ .name = "queue_default",
+	  .kind = &kind_truth,
+	  .read = queue_default_read,
+	  .write = queue_default_write,
+	  .about =
+		  "The queue's default replaces an attempts_max of 1; a stored schedule has this if it sets no retries" },
 };
 static const struct json_shape retry = { JSON_SHAPE("Retry", retry_fields, struct dtss_retry) };
 
@@ -320,10 +340,16 @@ static const struct json_field task_fields[] = {
 		     "otherwise a temporary directory); to send your environment too, use --shared")),
 	MANY(tags, tag_count, kind_texts, 0, "Tags that a worker must have to run the task",
 	     OPTION("tag", "TAG", "require a worker that has TAG (repeatable)")),
-	MANY(resources, resource_count, kind_resources, 0, "Amount of each resource to reserve on the worker",
-	     OPTION("resource", "NAME=AMOUNT", "reserve AMOUNT of a worker resource (repeatable)")),
-	PLAIN(priority, kind_number, INT32_MIN, INT32_MAX, "Tasks with a higher priority run first (default: 0)",
-	      OPTION("priority", "NUMBER", "set the priority; higher runs first (default: 0)")),
+	{ .name = "resources",
+	  .kind = &kind_task_resources,
+	  .write = json_resources_write,
+	  JSON_MANY(struct dtss_task_spec, resources, resource_count),
+	  .about = "Amount of each resource to reserve on the worker",
+	  .option = { "resource", "NAME=AMOUNT", "reserve AMOUNT of a worker resource (repeatable)" } },
+	{ JSON_MEMBER(struct dtss_task_spec, priority), .kind = &kind_number, .write = json_zero_write,
+	  .min = INT32_MIN, .max = INT32_MAX,
+	  .about = "Tasks with a higher priority run first (default: the queue's, or 0)",
+	  .option = { "priority", "NUMBER", "set the priority; higher runs first (default: 0)" } },
 	{ .name = "not_before",
 	  .kind = &kind_start,
 	  .write = json_start_write,
@@ -331,8 +357,10 @@ static const struct json_field task_fields[] = {
 	  .about = "Earliest time at which the task may start, in RFC 3339 format. A request can instead "
 		   "give a delay after submission, such as +90s or +2h.",
 	  .option = { "not-before", "TIME", "same as --at; both also accept RFC 3339, e.g. 2026-01-31T08:00:00Z" } },
-	PLAIN(timeout_ms, kind_ms, 0, DTSS_DURATION_MS_MAX, "Time limit for each attempt (default: 0, no limit)",
-	      OPTION("timeout", "DURATION", "time limit per attempt, e.g. 90s or 2h (default: none)")),
+	{ JSON_MEMBER(struct dtss_task_spec, timeout_ms), .kind = &kind_ms, .write = json_zero_write,
+	  .max = DTSS_DURATION_MS_MAX,
+	  .about = "Time limit for each attempt, or 0 for none (default: the queue's, or 0)",
+	  .option = { "timeout", "DURATION", "time limit per attempt, e.g. 90s or 2h (default: none)" } },
 	PLAIN(start_deadline_ms, kind_ms, 0, DTSS_DURATION_MS_MAX,
 	      "The task expires if it has not started this long after submission (default: 0, no deadline)",
 	      OPTION("start-deadline", "DURATION", "expire the task unless it starts within DURATION, e.g. 10m")),
@@ -590,7 +618,23 @@ int json_read_task(struct json_reader *r, const json_t *value, struct dtss_task_
 
 	if (rc == 0)
 		rc = json_after_check(r, value, &spec);
+	spec.explicit_zeros = json_explicit_zeros(value);
 	if (rc == 0)
 		*ret_spec = spec;
 	return rc;
+}
+
+void json_write_defined_task(struct text *t, const struct dtss_task_spec *spec)
+{
+	struct dtss_task_spec others = *spec;
+
+	others.retry = (struct dtss_retry){ 0 };
+	json_write_members(t, &json_task, &others);
+	text_put_open(t, "retry", '{');
+	json_write_members(t, &retry, &spec->retry);
+	if (json_retries_are_unset(spec)) {
+		text_key(t, "queue_default");
+		text_truth(t, 1);
+	}
+	text_close(t, '}');
 }

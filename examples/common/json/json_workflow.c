@@ -2,6 +2,7 @@
 #include "common/json/json_schedule.h"
 
 #include <stdio.h>
+#include "common/json/json_zeros.h"
 
 /* The tasks of a workflow schedule. They have no IDs yet, so dependencies are read and written as names. */
 
@@ -65,7 +66,7 @@ static void workflow_write(struct text *t, const struct json_field *field, const
 
 		independent.after_count = 0;
 		text_open(t, '{');
-		json_write_members(t, &json_task, &independent);
+		json_write_defined_task(t, &independent);
 		if (schedule->task[i].after_count > 0)
 			write_dependencies(t, schedule, &schedule->task[i]);
 		text_close(t, '}');

@@ -116,6 +116,18 @@ static int mark_sql_call(json_t *json)
 	return json_object_set_new(headers, SQL_CALL_HEADER, json_string("1")) == 0 ? 0 : DTSS_E_NOMEM;
 }
 
+/* data 0.9: the rows of its Python package have these members even if the caller has set none, and never retry.jitter. */
+static int spells_out_defaults(const json_t *json)
+{
+	static const char *const members[] = { "priority", "timeout_ms", "tags", "after" };
+	const json_t *retry = json_object_get(json, "retry");
+
+	for (size_t i = 0; i < sizeof members / sizeof members[0]; i++)
+		if (!json_object_get(json, members[i]))
+			return 0;
+	return json_object_get(retry, "backoff_ms_max") && !json_object_get(retry, "jitter");
+}
+
 /* The HTTP API requires a command. A row with a payload needs none, so it has a stand-in while it is checked. */
 int outbox_task_read(struct outbox_task *task, const char *text, size_t len, int has_payload,
 		     const struct outbox_refs *refs, struct dtss_task_spec *ret_spec)
@@ -137,6 +149,8 @@ int outbox_task_read(struct outbox_task *task, const char *text, size_t len, int
 	if (for_program && mark_sql_call(task->json) != 0)
 		return DTSS_E_NOMEM;
 	rc = json_read_task(&task->reader, task->json, ret_spec);
+	if (rc == 0 && spells_out_defaults(task->json))
+		ret_spec->explicit_zeros = 0;
 	if (rc == 0 && for_program) {
 		ret_spec->argv = NULL;
 		ret_spec->argc = 0;

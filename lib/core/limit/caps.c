@@ -69,6 +69,17 @@ static int64_t caps_asked(const struct dtss_sched *s, const struct dtss_task_spe
 	return value;
 }
 
+/* Returns 1 if the task requests a 0 for the quantity. */
+static int caps_asks_zero(const struct dtss_task_spec *spec, int rule)
+{
+	static const uint8_t flags[QUEUE_RULES] = { [DTSS_QUEUE_DEFAULT_GPU] = DTSS_ZERO_GPUS,
+						    [DTSS_QUEUE_DEFAULT_TIMEOUT] = DTSS_ZERO_TIMEOUT,
+						    [DTSS_QUEUE_DEFAULT_PRIORITY] = DTSS_ZERO_PRIORITY,
+						    [DTSS_QUEUE_DEFAULT_RETRIES] = DTSS_ZERO_RETRIES };
+
+	return (spec->explicit_zeros & flags[rule]) != 0 && caps_value(spec, rule) == 0;
+}
+
 /* A task without CPUs, memory or a timeout is unlimited, so a cap implies a default. */
 static int64_t caps_default(const struct dtss_queue_policy *policy, int rule)
 {
@@ -128,6 +139,19 @@ static const char *caps_problem(struct dtss_sched *s, const struct dtss_queue_po
 	return s->limits.refusal;
 }
 
+/* As caps_problem(), for a requested 0. A timeout of 0 is unlimited, so it exceeds every cap. */
+static const char *caps_zero_problem(struct dtss_sched *s, const struct dtss_queue_policy *policy, int rule)
+{
+	struct sentence out = { s->limits.refusal, sizeof s->limits.refusal - 1 };
+
+	if (rule != DTSS_QUEUE_DEFAULT_TIMEOUT || !queue_policy_has(policy, DTSS_QUEUE_MAX_TIMEOUT))
+		return caps_problem(s, policy, rule, 0);
+	sentence_add(&out, "at most ");
+	caps_write(&out, rule, policy->values[DTSS_QUEUE_MAX_TIMEOUT]);
+	sentence_add(&out, " (the queue's cap), not 0 for no limit");
+	return s->limits.refusal;
+}
+
 int caps_merge(struct dtss_sched *s, struct dtss_queue_policy *policy, const struct dtss_queue_policy *change)
 {
 	policy->set = (policy->set | change->set) & ~change->remove;
@@ -159,8 +183,12 @@ int caps_check(struct dtss_sched *s, const struct dtss_task_spec *spec, size_t i
 		const int64_t asked = caps_asked(s, spec, rule);
 		const char *expected = asked ? caps_problem(s, &q->policy, rule, asked) : NULL;
 
+		if (caps_asks_zero(spec, rule))
+			expected = caps_zero_problem(s, &q->policy, rule);
 		if (expected)
 			return sched_problem(s, DTSS_E_INVALID, fields[rule / 2], expected, index);
+		if (caps_asks_zero(spec, rule))
+			continue;
 		if (!caps_value(spec, rule) && caps_is_resource(rule) && caps_default(&q->policy, rule) &&
 		    ++resources > DTSS_RESOURCES_MAX)
 			return sched_problem(s, DTSS_E_INVALID, "resources",
@@ -221,7 +249,7 @@ int caps_fill(const struct dtss_sched *s, struct dtss_task_spec *spec, struct ca
 	for (size_t i = 0; i < sizeof rules / sizeof rules[0]; i++) {
 		const int64_t value = q ? caps_default(&q->policy, rules[i]) : 0;
 
-		if (caps_asked(s, spec, rules[i]))
+		if (caps_asked(s, spec, rules[i]) || caps_asks_zero(spec, rules[i]))
 			continue;
 		changed |= value != caps_value(spec, rules[i]);
 		caps_set(spec, rules[i], value, room->resources);

@@ -43,9 +43,13 @@ uint32_t node_older_drops(const struct node_request *r, const struct dtss_schedu
 
 	if (r->sender.older_release == 0)
 		return 0;
-	for (size_t i = 0; i < plan_task_count(old); i++)
-		if (spec_release(&old->task[i]) > release)
-			release = spec_release(&old->task[i]);
+	for (size_t i = 0; i < plan_task_count(old); i++) {
+		struct dtss_task_spec task = old->task[i];
+
+		task.explicit_zeros = 0; /* compat 0.9: its programs declare the same schedule without this field. */
+		if (spec_release(&task) > release)
+			release = spec_release(&task);
+	}
 	return release > r->sender.older_release ? release : 0;
 }
 
