@@ -163,7 +163,7 @@ struct task {
 	std::vector<std::string> tags; /* a worker must have all of them */
 	std::vector<std::uint64_t> after;
 	std::int32_t priority;
-	std::uint32_t attempts;   /* 0: 1 */
+	std::uint32_t attempts;   /* 0: the queue's default, or 1 */
 	std::uint64_t backoff_ms; /* before the second; 0: 1000 */
 	std::uint64_t timeout_ms; /* of one; 0: none */
 	std::uint64_t delay_ms;   /* from submission to the earliest start; 0: none */
@@ -668,6 +668,7 @@ class spec_of
 		spec.after_count = after_.size();
 		spec.priority = t.priority;
 		spec.retry.attempts_max = t.attempts;
+		spec.explicit_zeros = t.attempts == 1 ? DTSS_ZERO_RETRIES : 0;
 		spec.retry.lost_max = t.lost_max;
 		spec.retry.backoff_ms_min = t.backoff_ms;
 		spec.timeout_ms = t.timeout_ms;

@@ -97,7 +97,7 @@ type Task struct {
 	Labels   map[string]string // labels for filtering tasks
 	After    []uint64          // tasks that must succeed first
 	Priority int               // tasks with a higher priority run first
-	Attempts int               // maximum number of attempts; the default is 1
+	Attempts int               // maximum number of attempts; the default is the queue's, or 1
 	Backoff  time.Duration     // delay before the first retry
 	Timeout  time.Duration     // time limit for one attempt
 	Start    time.Time         // earliest start time

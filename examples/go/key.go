@@ -34,9 +34,11 @@ const (
 	newsChecks       = 1<<41 | 1<<42 | 1<<44 // run_if, run_unless and check_every_ms
 	newsStrict       = 1 << 51
 	newsAllow        = 1 << 52
+	newsZeros        = 1 << 57
 )
 
 const (
+	zeroRetries  = 1      // DTSS_ZERO_RETRIES
 	flagUnique   = 2      // DTSS_SPEC_UNIQUE
 	scheduledMax = 262144 // DTSS_SPEC_SMALL_MAX
 )
@@ -116,6 +118,9 @@ func (t *Task) extensions() (mask uint64, encoded []byte) {
 		number(newsStrict, 1)
 	}
 	number(newsAllow, warningBits(t.Allow...))
+	if t.Attempts == 1 {
+		number(newsZeros, zeroRetries)
+	}
 	return mask, w.b
 }
 

@@ -9,7 +9,6 @@
 #include "dtss/run/each.h"
 #include "dtss/select/indices.h"
 #include "dtss/spec/caller.h"
-#include "dtss/spec/needs.h"
 #include "dtss/tasks/warnings.h"
 #include "dtss/tasks/why.h"
 #include "dtss/view/flow.h"
@@ -31,12 +30,9 @@ int command_run(struct cli *cli)
 	    caller_output(cli) != 0)
 		return CLI_NOT_RUN;
 	if (json_object_get(cli->task, "items")) {
-		if ((cli->no_input || input_warn_ignored(cli->task) == 0) && task_complete(cli, &body) == 0) {
-			(void)needs_check_zeros(cli);
+		if ((cli->no_input || input_warn_ignored(cli->task) == 0) && task_complete(cli, &body) == 0)
 			status = each_run(cli, body);
-		}
 	} else if (input_open(cli, &input) == 0 && task_complete(cli, &body) == 0) {
-		(void)needs_check_zeros(cli); /* A strict task has passed it already. */
 		plan.body = body;
 		plan.input = &input;
 		task = watch_task(cli, &plan);

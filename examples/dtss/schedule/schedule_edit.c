@@ -110,6 +110,8 @@ static int merge_task(json_t *task, json_t *said)
 		tags_remove(tags, tag_is_on(tag));
 	if (tags && new_tags && json_array_extend(new_tags, tags) != 0)
 		return -1;
+	if (json_object_get(said, "retry")) /* --retries 0 must not stand for the queue's default. */
+		(void)json_object_del(json_object_get(task, "retry"), "queue_default");
 	return json_object_update_recursive(task, said);
 }
 

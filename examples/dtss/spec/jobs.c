@@ -395,7 +395,6 @@ static int check_task(const json_t *task, long element, int among, struct proble
 	*p = r.problem;
 	if (rc == 0 && (rc = dtss_spec_check(&spec, &found)) != 0)
 		problem_of(p, rc, &found, element);
-	needs_note_zeros(task);
 	if (rc == 0 && needs_note(task) != 0)
 		rc = problem_set(p, DTSS_E_INVALID, "the task is strict and has a warning");
 	json_reader_fini(&r);

@@ -6,7 +6,6 @@
 #include "common/json/json.h"
 #include "common/json/json_container.h"
 #include "dtss/client/again.h"
-#include "dtss/client/queues.h"
 #include "dtss/output/warn.h"
 #include "dtss/view/view.h"
 
@@ -18,7 +17,6 @@
 #define WARNINGS_MAX 5
 
 static json_t *needs; /* objects with the members tags, resources and user of a task, and its containers */
-static json_t *zeros; /* a task for each queue and combination of values that the queue may replace */
 static int is_strict; /* One of the noted tasks is. */
 
 static int check_memory(const json_t *task)
@@ -188,79 +186,10 @@ static int check_need(const json_t *workers, const json_t *need)
 }
 
 /* One request without retries: a warning is not worth waiting for. */
-static int is_zero(const json_t *task, const char *member)
-{
-	return json_is_integer(json_object_get(task, member)) && task_number(task, member) == 0;
-}
-
-void needs_note_zeros(const json_t *task)
-{
-	const int kind = is_zero(task, "priority") | is_zero(task, "timeout_ms") << 1 |
-			 (task_number(json_object_get(task, "retry"), "attempts_max") == 1) << 2;
-	const int strict = json_is_true(json_object_get(task, "strict"));
-	char key[DTSS_NAME_LEN_MAX + 8];
-
-	if (!kind || json_object_size(zeros) == NEEDS_MAX ||
-	    json_lists(task, "allow", dtss_reason_code(DTSS_WARNING_QUEUE_DEFAULT)))
-		return;
-	snprintf(key, sizeof key, "%d%d%s", kind, strict, task_text(task, "queue"));
-	zeros = zeros ? zeros : json_object();
-	if (!json_object_get(zeros, key))
-		(void)json_object_set_new_nocheck(zeros, key, json_copy((json_t *)task));
-	is_strict |= strict;
-}
-
-static int check_zeros(const struct cli *cli, const json_t *task, json_t *queues)
-{
-	const int priority = is_zero(task, "priority"), timeout = is_zero(task, "timeout_ms");
-	const char *name = task_text(task, "queue");
-	const int retries = task_number(json_object_get(task, "retry"), "attempts_max") == 1;
-	const char *dashes = cli->file || cli->command->flags & COMMAND_DEPLOYS ? "" : "--";
-	const json_t *q = json_object_get(queues, name[0] ? name : "default");
-	int rc = 0;
-
-	if (!name[0] && json_object_size(queues) == 1) /* The token may be limited to this queue. */
-		q = json_object_iter_value(json_object_iter(queues));
-	if (priority && (json_integer_value(json_object_get(q, "default_priority")) ||
-			 json_integer_value(json_object_get(q, "max_priority")) < 0))
-		rc |= warn_request(
-			task, DTSS_WARNING_QUEUE_DEFAULT,
-			"%spriority 0 selects the default priority of queue \"%s\", which is not 0; see dtss queue ls",
-			dashes, task_text(q, "name"));
-	if (timeout && (json_integer_value(json_object_get(q, "default_timeout_ms")) ||
-			json_integer_value(json_object_get(q, "max_timeout_ms"))))
-		rc |= warn_request(
-			task, DTSS_WARNING_QUEUE_DEFAULT,
-			"%stimeout 0 selects the default timeout of queue \"%s\", so the task has a time limit; see dtss queue ls",
-			dashes, task_text(q, "name"));
-	if (retries && json_object_get(q, "default_retries"))
-		rc |= warn_request(
-			task, DTSS_WARNING_QUEUE_DEFAULT,
-			"%sretries 0 selects the default retries of queue \"%s\", so the task may be retried; see dtss-queue(1)",
-			dashes, task_text(q, "name"));
-	return rc;
-}
-
-int needs_check_zeros(const struct cli *cli)
-{
-	json_t *queues, *task;
-	const char *key;
-	int rc = 0;
-
-	needs_note_zeros(cli->task);
-	queues = zeros ? queues_fetch(cli) : NULL;
-	json_object_foreach (zeros, key, task)
-		rc |= check_zeros(cli, task, queues);
-	json_decref(queues);
-	json_decref(zeros);
-	zeros = NULL;
-	return rc;
-}
-
 int needs_check(const struct cli *cli)
 {
 	struct call call = { 0 };
-	int warnings = 0, rc = needs_check_zeros(cli);
+	int warnings = 0, rc = 0;
 
 	if (needs)
 		(void)call_round(cli, &call, "GET", "/workers", CALL_JSON, NULL);

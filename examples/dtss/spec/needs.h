@@ -10,10 +10,6 @@
 int needs_note(const json_t *task);
 /* Warns about the remembered requirements that no known worker meets. Says nothing if no worker is known. */
 int needs_check(const struct cli *cli);
-/* Remembers a task from a file for needs_check_zeros(). */
-void needs_note_zeros(const json_t *task);
-/* Warns if the queue replaces a priority or timeout of 0 with its default. needs_check() includes this. */
-int needs_check_zeros(const struct cli *cli);
 /* Calls needs_check() if a task is strict. Call it before the submission, which the other tasks need not delay. */
 int needs_refuse(const struct cli *cli);
 

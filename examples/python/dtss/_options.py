@@ -227,12 +227,12 @@ class MergedLimit(Computed):
 class Options(NamedTuple):
     """Task.options() describes the fields."""
 
-    retries: int = 0
+    retries: Optional[int] = None  # None selects the queue's default, here and for the priority.
     backoff: float = 1.0
     backoff_max: Optional[float] = None
     backoff_factor: float = FACTOR_DEFAULT
     timeout: Optional[float] = None
-    priority: int = 0
+    priority: Optional[int] = None
     delay: float = 0.0
     at: Optional[datetime] = None
     expires: Union[float, datetime, None] = None

@@ -273,7 +273,7 @@ class Queue:
 
         Options:
             name      task name (default: the function's module and name)
-            retries   number of retries after a failure (default: 0)
+            retries   number of retries after a failure (default: the queue's default, or 0)
             retry_on  exception class or tuple of classes; any other exception fails the job at once (default: all)
             backoff   seconds before the first retry (default: 1)
             backoff_factor, backoff_max
@@ -281,7 +281,7 @@ class Queue:
             timeout   seconds that one attempt may run; requires work(processes=N) (default: no limit)
             soft_timeout
                       seconds after which dtss.SoftTimeout is raised in the function; requires work(processes=N)
-            priority  jobs with a higher priority run first (default: 0)
+            priority  jobs with a higher priority run first (default: the queue's default, or 0)
             raw       the function takes and returns bytes instead of JSON values (default: False)
             remote    another program runs the task, so this queue's workers do not (default: False)
 

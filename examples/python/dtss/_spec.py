@@ -111,15 +111,19 @@ def payload_of(spec: Any) -> bytes:
 
 def as_json(spec: Any, refs: Sequence[str] = ()) -> str:
     """Return the task as a row of an outbox has it, without its payload. It also depends on the rows `refs`."""
-    task = {"name": spec.name.decode(), "queue": spec.queue.decode(), "priority": spec.priority,
-            "timeout_ms": spec.timeout_ms, "tags": texts_of(spec.tags, spec.tag_count),
-            "after": [spec.after[i].task for i in range(spec.after_count)],
-            "retry": {name: getattr(spec.retry, name) for name in ("attempts_max", "backoff_ms_min", "backoff_ms_max")}}
+    # A 0 in the row is a request. "jitter" tells the row from those of release 0.9, which spell out every default.
+    retry = {"backoff_ms_min": spec.retry.backoff_ms_min, "backoff_ms_max": spec.retry.backoff_ms_max, "jitter": True}
+    task = {"name": spec.name.decode(), "queue": spec.queue.decode(), "tags": texts_of(spec.tags, spec.tag_count),
+            "after": [spec.after[i].task for i in range(spec.after_count)], "retry": retry}
+    if spec.retry.attempts_max > 1 or spec.explicit_zeros & c.DTSS_ZERO_RETRIES:
+        retry["attempts_max"] = spec.retry.attempts_max
+    if spec.priority or spec.explicit_zeros & c.DTSS_ZERO_PRIORITY:
+        task["priority"] = spec.priority
     if spec.retry.multiplier_milli:
-        task["retry"]["multiplier"] = spec.retry.multiplier_milli / 1000
+        retry["multiplier"] = spec.retry.multiplier_milli / 1000
     if spec.after_when:
         task["after_when"] = [AFTER_WHEN[spec.after_when[0]]] * (spec.after_count + len(refs))
-    optional = {"after_refs": refs, "start_deadline_ms": spec.start_deadline_ms,
+    optional = {"after_refs": refs, "timeout_ms": spec.timeout_ms, "start_deadline_ms": spec.start_deadline_ms,
                 "labels": pairs_of(spec.labels, spec.label_count), "headers": pairs_of(spec.headers, spec.header_count),
                 "prefer_tags": texts_of(spec.prefer_tags, spec.prefer_tag_count),
                 "avoid_tags": texts_of(spec.avoid_tags, spec.avoid_tag_count),
@@ -203,13 +207,16 @@ def base_spec(name: str, queue: str, options: Options, group: Optional[str], tag
     spec: Any = c.dtss_task_spec(ctypes.sizeof(c.dtss_task_spec), name.encode(), queue.encode())
     spec.key = None if options.key is None else options.key.encode()
     spec.flags = c.DTSS_SPEC_UNIQUE if options.unique else 0
-    spec.priority = options.priority
+    spec.priority = options.priority or 0
+    spec.explicit_zeros = ((c.DTSS_ZERO_RETRIES if options.retries == 0 else 0)
+                           | (c.DTSS_ZERO_PRIORITY if options.priority == 0 else 0))
     headers = _set_times(spec, options)
     spec.timeout_ms = 0 if options.timeout is None else max(1, round(options.timeout * 1000))
-    if options.retries > RETRIES_MAX:  # The scheduler's own message, which programs may look for, counts attempts.
-        raise Refused(c.DTSS_E_INVALID, f"{bad_retries(options.retries)}; the scheduler also counts the first attempt "
+    retries = options.retries or 0
+    if retries > RETRIES_MAX:  # The scheduler's own message, which programs may look for, counts attempts.
+        raise Refused(c.DTSS_E_INVALID, f"{bad_retries(retries)}; the scheduler also counts the first attempt "
                                         f"(retry.attempts_max: expected 1..{c.DTSS_ATTEMPTS_MAX})")
-    spec.retry.attempts_max = options.retries + 1
+    spec.retry.attempts_max = retries + 1
     spec.retry.backoff_ms_min = max(1, round(options.backoff * 1000))
     spec.retry.backoff_ms_max = round((options.backoff_max or 0) * 1000) or max(spec.retry.backoff_ms_min, 300000)
     if options.backoff_factor != FACTOR_DEFAULT:

@@ -52,9 +52,9 @@ def _listed(value: str) -> Tuple[str, ...]:
 
 def _values(spec: Any) -> Dict[str, Any]:
     task = json.loads(as_json(spec))
-    return {"retries": task["retry"]["attempts_max"], "backoff": task["retry"]["backoff_ms_min"],
+    return {"retries": spec.retry.attempts_max, "backoff": task["retry"]["backoff_ms_min"],
             "backoff_max": task["retry"]["backoff_ms_max"], "backoff_factor": task["retry"].get("multiplier"),
-            "timeout": task["timeout_ms"], "concurrency": task.get("concurrency"), "rate": task.get("rate")}
+            "timeout": spec.timeout_ms, "concurrency": task.get("concurrency"), "rate": task.get("rate")}
 
 
 class StaleOptions:

@@ -172,6 +172,7 @@ void client_spec(const struct sim_job *job, enum client_variant variant, struct 
 	if (job->container && job->number % 5 == 4)
 		spec->uploads = "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef:" SIM_OWNER;
 	spec->priority = job->priority;
+	spec->explicit_zeros = job->news && job->number % 3 == 0 ? DTSS_ZERO_PRIORITY : 0;
 	spec->timeout_ms = job->timeout_ms;
 	spec->start_deadline_ms = job->deadline_ms;
 	spec->not_before_ns = job->not_before_ns;
@@ -253,6 +254,9 @@ uint64_t client_spec_asked(struct sim *s, const struct dtss_task_spec *spec, int
 		sim_violate(s, "S39", "a task does not belong to its submitter", job->number, (uint64_t)retry);
 	if (asked.priority == SIM_QUEUE_PRIORITY) {
 		SOMETIMES(s, SIM_PROBE_QUEUE_DEFAULT);
+		if (made.spec.explicit_zeros & DTSS_ZERO_PRIORITY)
+			sim_violate(s, "S3", "a default has replaced a requested priority", job->number,
+				    (uint64_t)retry);
 		asked.priority = 0;
 	}
 	if (inherits)

@@ -62,8 +62,10 @@ class Backend(BaseTaskBackend):
         registered = project_queue().tasks[task.module_path]
         args, kwargs, now = normalize_json(args), normalize_json(kwargs), timezone.now()
         envelope = _results.Envelope.of(uuid.uuid4().hex, task, now, registered.shape, args, kwargs)
-        options = {"timeout": None, **self.options, "queue": task.queue_name, "priority": int(task.priority),
+        options = {"timeout": None, **self.options, "queue": task.queue_name,
                    "labels": {_results.LABEL: envelope.id}, "headers": {_results.HEADER: envelope.encode()}}
+        if task.priority:  # Django cannot tell 0 from an unset priority, which gets the queue's default.
+            options["priority"] = int(task.priority)
         if task.run_after is not None:
             options["delay"] = max(0, task.run_after.timestamp() - now.timestamp())
         chosen = registered.options(**options)

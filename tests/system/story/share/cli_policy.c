@@ -128,7 +128,7 @@ START_TEST(a_queue_has_default_retries)
 	expect("dtss show --json $(dtss submit --array 1-2 true) | tr -d ' '", "\"attempts_max\":3");
 	expect("dtss show --json $(dtss retry 1) | tr -d ' '", "\"attempts_max\":3");
 	expect("dtss show --json $(dtss submit --retries 1 true) | tr -d ' '", "\"attempts_max\":2");
-	expect("dtss submit --retries 0 true", "--retries 0 selects the default retries of queue \"default\"");
+	expect("dtss show --json $(dtss submit --retries 0 true) | tr -d ' '", "\"attempts_max\":1,");
 	expect("k=$(dtss submit --key k true); dtss queue set default --default-retries none;"
 	       "test $k = $(dtss submit --key k true) && echo same task",
 	       "same task");
