@@ -131,6 +131,7 @@ var taskReasons = map[uint32]struct{ code, text string }{
 	88: {"running", "running"},
 	89: {"strict", "failed on a warning, because it is strict"},
 	90: {"evaluating", "evaluating its condition"},
+	91: {"index_cancelled", "an index was cancelled"},
 }
 
 var etaStatusNames = map[uint8]string{

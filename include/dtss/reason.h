@@ -54,7 +54,8 @@
 	X(DTSS_REASON_STARTING, 87, "starting", "starting")                                                            \
 	X(DTSS_REASON_RUNNING, 88, "running", "running")                                                               \
 	X(DTSS_REASON_STRICT, 89, "strict", "failed on a warning, because it is strict")                               \
-	X(DTSS_REASON_EVALUATING, 90, "evaluating", "evaluating its condition")
+	X(DTSS_REASON_EVALUATING, 90, "evaluating", "evaluating its condition")                                        \
+	X(DTSS_REASON_INDEX_CANCELLED, 91, "index_cancelled", "an index was cancelled")
 
 /* The reasons for errors have values from 200. */
 #define DTSS_ERROR_REASON_MAP(X)                                                                                       \

@@ -127,22 +127,26 @@ enum record_flow {
 	FLOW_NEEDS_RUN = 64, /* The run that it waits for has not succeeded yet. */
 	FLOW_NEEDS_ITEMS = 128,
 	FLOW_HAS_ITEMS = 256, /* The engine keeps its items in a value. */
-	FLOW_AFTER_FAILURE =
-		512,         /* It has the warning that its awaited group had a failure. Release 0.4 ignores this. */
-	FLOW_VERDICT = 65536 /* This is multiplied by the enum flow_verdict that has ended the task. */
+	/* data 0.9: It has the warning that its awaited group had a failure. */
+	FLOW_AFTER_FAILURE = 512,
+	FLOW_GROUP_UNSUCCESSFUL = 1024, /* It was skipped, because a task of its awaited group did not succeed. */
+	FLOW_INDEX_CANCELLED = 2048,    /* Its failure is not allowed after all, because an index was cancelled. */
+	FLOW_VERDICT = 65536            /* This is multiplied by the enum flow_verdict that has ended the task. */
 };
 
 enum flow_verdict {
 	VERDICT_RUN_SUCCEEDED = 1,
 	VERDICT_ITEMS = 2,
-	VERDICT_NO_RESULT = 3, /* There are no items. The verdicts after this one fail the task. */
+	VERDICT_NO_RESULT = 3, /* data 0.9: There are no items. The verdicts after this one fail the task. */
 	VERDICT_GAVE_UP = 4,
 	VERDICT_TOO_MANY_ITEMS = 5,
 	VERDICT_ITEMS_TOO_LONG = 6,
 	VERDICT_ITEM_HAS_NUL = 7,
 	VERDICT_BAD_JSON = 8,
 	VERDICT_NO_SOURCE = 9,
-	VERDICT_END = 10
+	VERDICT_MISSING_RESULT = 10,
+	VERDICT_NULL_ITEM = 11,
+	VERDICT_END = 12
 };
 
 /* Returns 0 if warnings_of_task() can find no warning in these links. */

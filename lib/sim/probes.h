@@ -291,6 +291,7 @@
 	X(SIM_PROBE_WHY_SIGNAL, "explain: the task waits for a signal")                                                \
 	X(SIM_PROBE_WHY_GROUP, "explain: the task waits for a group to finish")                                        \
 	X(SIM_PROBE_TEAM_LAST, "a group's final task was unblocked after all others finished")                         \
+	X(SIM_PROBE_TEAM_LAST_SKIPPED, "a final task was skipped because its group did not succeed")                   \
 	X(SIM_PROBE_HANDLER_RUNS, "a failure handler was unblocked by a failure in its group")                         \
 	X(SIM_PROBE_HANDLER_SKIPPED, "a failure handler was skipped because nothing in its group failed")              \
 	X(SIM_PROBE_TEAM_AGAIN, "a finished group became active again")                                                \

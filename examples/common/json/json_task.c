@@ -219,6 +219,28 @@ static int array_take(struct problem *p, json_t *task, const struct json_field *
 	return problem_set(p, DTSS_E_NOMEM, "%s", dtss_strerror(DTSS_E_NOMEM));
 }
 
+/* ---- special: any:GROUP is short for the group and the code group_failed in allow ---- */
+
+/* Returns the name after the prefix, or NULL if the text is NULL or has no prefix. */
+static const char *group_after_any(const char *text)
+{
+	static const char prefix[] = "any:";
+
+	if (!text || strncmp(text, prefix, strlen(prefix)) != 0 || !text[strlen(prefix)])
+		return NULL;
+	return text + strlen(prefix);
+}
+
+static int after_group_take(struct problem *p, json_t *task, const struct json_field *field, const char *text)
+{
+	static const struct json_field allow = { .name = "allow" };
+	const char *group = group_after_any(text);
+
+	if (group && kind_warning_set.take(p, task, &allow, dtss_reason_code(DTSS_WARNING_GROUP_FAILED)) != 0)
+		return DTSS_E_NOMEM;
+	return kind_text.take(p, task, field, group ? group : text);
+}
+
 /* ---- the tables ---- */
 
 #define RULE(member) .name = #member, JSON_AT(struct dtss_retry_rule, member)
@@ -375,11 +397,15 @@ static const struct json_field task_fields[] = {
 	  .option = { "user", "NAME", "run as user NAME, on an agent that allows it" } },
 	PLAIN(awaits, kind_text, 0, 0, "Name of a signal; the task is blocked until that signal is sent",
 	      OPTION("await", "SIGNAL", "block the task until 'dtss signal SIGNAL'")),
-	PLAIN(after_group, kind_text, 0, 0,
-	      "Name of a group; the task is blocked until that group has finished, or, if it is a "
-	      "member, until all other members have",
-	      OPTION("after-group", "GROUP",
-		     "start after GROUP is closed (see dtss group close) and all its tasks have finished")),
+	{ .name = "after_group",
+	  .kind = &kind_text,
+	  .take = after_group_take,
+	  JSON_AT(struct dtss_task_spec, after_group),
+	  .about = "Name of a group; the task waits for that group, or for all other members, and is skipped if one "
+		   "of them fails or is cancelled. In a request, the prefix any: lets it run after any outcome.",
+	  .option = { "after-group", "GROUP",
+		      "start after GROUP is closed (see dtss group close) and all its tasks have succeeded; "
+		      "any:GROUP accepts any outcome" } },
 	PLAIN(on_failure, kind_truth, 0, 0,
 	      "Run only if the group has failed; after_group must name the "
 	      "task's own group",
@@ -618,6 +644,10 @@ int json_read_task(struct json_reader *r, const json_t *value, struct dtss_task_
 
 	if (rc == 0)
 		rc = json_after_check(r, value, &spec);
+	if (rc == 0 && group_after_any(spec.after_group)) {
+		spec.after_group = group_after_any(spec.after_group);
+		spec.allow |= DTSS_WARNING_BIT(DTSS_WARNING_GROUP_FAILED);
+	}
 	spec.explicit_zeros = json_explicit_zeros(value);
 	if (rc == 0)
 		*ret_spec = spec;

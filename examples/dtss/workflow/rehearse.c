@@ -372,6 +372,8 @@ static void strip(struct dtss_task_spec *spec, const char *group)
 	strip_after(spec);
 	if (spec->after_group && strcmp(spec->after_group, group) != 0)
 		spec->after_group = NULL;
+	if (spec->after_group) /* A rehearsal has no run, whose final tasks would follow a failure by themselves. */
+		spec->allow |= DTSS_WARNING_BIT(DTSS_WARNING_GROUP_FAILED);
 	spec->tag_count = spec->resource_count = spec->secret_count = 0;
 	spec->rate_count = 0; /* A rate would only slow the runs down. */
 	spec->user = spec->notify_run = spec->here = NULL;

@@ -81,7 +81,7 @@ static uint32_t reason_of_failure(const struct dtss_task_view *task, const struc
 	if (task->cause == DTSS_CAUSE_RULE)
 		return links->flow / FLOW_VERDICT == VERDICT_NO_RESULT ? DTSS_REASON_STRICT : DTSS_REASON_INVALID_ITEMS;
 	if (task->cause == DTSS_CAUSE_DEPENDENCY)
-		return DTSS_REASON_INDICES_FAILED;
+		return links->flow & FLOW_INDEX_CANCELLED ? DTSS_REASON_INDEX_CANCELLED : DTSS_REASON_INDICES_FAILED;
 	if (task->cause == DTSS_CAUSE_START_FAILED && reason_of_last(task) == DTSS_REASON_NO_PROGRAM)
 		return DTSS_REASON_NO_PROGRAM;
 	if (task->cause == DTSS_CAUSE_EXIT && reason_of_last(task) == DTSS_REASON_STRICT)

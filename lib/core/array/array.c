@@ -3,6 +3,7 @@
 #include "codec/array_labels.h"
 #include "codec/indices.h"
 #include "codec/spec.h"
+#include "codec/task/warning.h"
 #include "core/array/array_items.h"
 #include "core/engine.h"
 #include "core/flow/flow.h"
@@ -433,14 +434,29 @@ static int array_next(struct dtss_sched *s, struct dtss_time now, struct array *
 	return error == DTSS_E_NOMEM ? error : 0;
 }
 
+/* S66: allow_failure does not cover an index that someone has cancelled. */
+static void array_check_cancelled(const struct dtss_sched *s, struct task *t)
+{
+	struct record_links *links = &t->kin->links;
+	struct dtss_task_spec spec;
+
+	flow_peek(t, &spec);
+	if (!(warnings_of_flow(DTSS_TASK_FAILED, &spec, links) & DTSS_WARNING_BIT(DTSS_WARNING_CANCELLED_INDEX)))
+		return;
+	if (sched_since(s, RULES_0_10))
+		links->flow |= FLOW_INDEX_CANCELLED;
+	if (sched_since(s, RULES_0_10) || spec.strict)
+		links->flow &= ~(uint64_t)FLOW_ALLOWED;
+}
+
 /* All have ended, or so many failed that the others are left. */
 static void array_end(struct dtss_sched *s, struct dtss_time now, struct array *a)
 {
 	const struct record_array *far = array_far(a);
 
 	DTSS_ASSERT(a->live == 0);
-	if (far->cancelled > 0 && flow_is_refused(a->task, DTSS_TASK_FAILED, DTSS_WARNING_CANCELLED_INDEX))
-		a->task->kin->links.flow &= ~(uint64_t)FLOW_ALLOWED;
+	if (far->cancelled > 0)
+		array_check_cancelled(s, a->task);
 	if (far->succeeded == far->count)
 		task_move(s, now, a->task, DTSS_TASK_SUCCEEDED, DTSS_CAUSE_NONE);
 	else

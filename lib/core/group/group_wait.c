@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <dtss/warning.h>
+#include "codec/schedule_record.h"
 #include "core/flow/flow.h"
 
 /*
@@ -35,29 +36,54 @@ static int handler_not_needed(const struct task *t)
 	return t->kin->handler && !group_has_failed(t->kin->group);
 }
 
-/* S66: the final tasks of a workflow run are meant to follow a failure, and a condition can check for one. */
-enum wait_failure { WAIT_SILENT, WAIT_WARNS, WAIT_SKIPS };
-static enum wait_failure wait_on_failure(const struct task *t)
+/* What a group that has not succeeded does to a task that waits for it. Only the replay of a trace has the last two. */
+enum wait_rule {
+	WAIT_RUNS,
+	WAIT_SKIPS,
+	WAIT_WARNS,       /* data 0.9: after a failure, the task runs with a warning. */
+	WAIT_SKIPS_STRICT /* data 0.9: after a failure, the task is skipped with a warning. */
+};
+
+static enum wait_rule wait_rule_of(const struct dtss_sched *s, const struct dtss_task_spec *spec)
+{
+	if (spec->allow & DTSS_WARNING_BIT(DTSS_WARNING_GROUP_FAILED))
+		return WAIT_RUNS;
+	/* A schedule's task waits only for the rest of its run, or for its turn after the previous run. */
+	if (sched_since(s, RULES_0_10))
+		return slot_label(spec, SLOT_LABEL_SCHEDULE) ? WAIT_RUNS : WAIT_SKIPS;
+	if (spec_has_condition(spec))
+		return WAIT_RUNS;
+	return spec->strict ? WAIT_SKIPS_STRICT : WAIT_WARNS;
+}
+
+/* S66: returns the rule that applies now. Handlers and the final tasks of a workflow run are meant to follow a failure. */
+static enum wait_rule wait_on_failure(const struct task *t)
 {
 	const struct group *g = t->kin->group;
-	struct dtss_task_spec spec;
+	const enum wait_rule rule = (enum wait_rule)t->kin->wait_rule;
 
-	if (!group_has_failed(g) || t->kin->handler || (t->group == g && g->run))
-		return WAIT_SILENT;
-	flow_peek(t, &spec);
-	if (spec.allow & DTSS_WARNING_BIT(DTSS_WARNING_GROUP_FAILED) || spec_has_condition(&spec))
-		return WAIT_SILENT;
-	return spec.strict ? WAIT_SKIPS : WAIT_WARNS;
+	if (t->kin->handler || (t->group == g && g->run))
+		return WAIT_RUNS;
+	if (rule == WAIT_SKIPS && g->counts[DTSS_TASK_CANCELLED] > 0)
+		return rule;
+	return group_has_failed(g) ? rule : WAIT_RUNS;
+}
+
+static int wait_skips(const struct task *t)
+{
+	const enum wait_rule rule = wait_on_failure(t);
+
+	return rule == WAIT_SKIPS || rule == WAIT_SKIPS_STRICT;
 }
 
 /*
- * A handler that is not needed, or a strict task after a failure, stays blocked until group_tell() skips it. Every handler starts
+ * A handler that is not needed, or another task after a failure, stays blocked until group_tell() skips it. Every handler starts
  * blocked, because the task that it retries still counts as failed at that moment.
  */
 int group_blocks(const struct task *t)
 {
 	return group_unfinished(t) || handler_not_needed(t) || (t->kin->handler && t->state == DTSS_TASK_NEW) ||
-	       wait_on_failure(t) == WAIT_SKIPS;
+	       wait_skips(t);
 }
 
 static void wait_link(struct task *t)
@@ -101,6 +127,7 @@ void group_await(struct dtss_sched *s, struct task *t, const struct dtss_task_sp
 	DTSS_ASSERT(!t->kin->group);
 	t->kin->group = g;
 	t->kin->handler = spec->on_failure && t->group == g;
+	t->kin->wait_rule = (uint8_t)wait_rule_of(s, spec);
 	g->refs++;
 	group_rest(s, g);
 	wait_link(t);
@@ -129,7 +156,9 @@ void group_wait_moved(struct dtss_sched *s, struct task *t, uint32_t to)
 
 	DTSS_ASSERT(g != NULL && g->refs > 0);
 	if (!task_waits(to)) {
-		if (!dtss_task_state_terminal(to) && sched_since(s, RULES_0_5) && wait_on_failure(t) != WAIT_SILENT)
+		const int has_warnings = sched_since(s, RULES_0_5) && !sched_since(s, RULES_0_10);
+
+		if (!dtss_task_state_terminal(to) && has_warnings && wait_on_failure(t) != WAIT_RUNS)
 			t->kin->links.flow |= FLOW_AFTER_FAILURE;
 		group_forget(s, t);
 	} else if (waits != ((t->flags & TASK_AFTER_GROUP) != 0)) {
@@ -177,14 +206,14 @@ static int group_tell(struct dtss_sched *s, struct dtss_time now, const struct g
 
 		next = k->wait_next;
 		DTSS_ASSERT(t && t->kin == k);
-		skip = (handler_not_needed(t) || wait_on_failure(t) == WAIT_SKIPS) && !group_unfinished(t);
+		skip = (handler_not_needed(t) || wait_skips(t)) && !group_unfinished(t);
 		if (t->state != DTSS_TASK_BLOCKED || (task_blocked(t) && !skip))
 			continue;
 		if (batch_reserve(s, 1, BATCH_BYTES) != 0)
 			return DTSS_E_NOMEM;
 		*budget -= 1;
 		if (skip && !k->handler) {
-			k->links.flow |= FLOW_AFTER_FAILURE;
+			k->links.flow |= k->wait_rule == WAIT_SKIPS ? FLOW_GROUP_UNSUCCESSFUL : FLOW_AFTER_FAILURE;
 			k->links.unmet = t->group && t->group != g;
 		}
 		if (skip)

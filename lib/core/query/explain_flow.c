@@ -15,6 +15,9 @@ static const char *const explain_verdicts[VERDICT_END] = {
 	[VERDICT_BAD_JSON] =
 		", because the result of its source starts like a JSON array but is not valid JSON, or is JSON but not an array",
 	[VERDICT_NO_SOURCE] = ", because its source is an array, or the source's result is removed or damaged",
+	[VERDICT_MISSING_RESULT] =
+		", because its source was marked or wrote nothing to $DTSS_RESULT (for no items, write an empty file)",
+	[VERDICT_NULL_ITEM] = ", because an item is null (for no items, write []; for that word, write [\"null\"])",
 };
 
 static const char *explain_left_out(uint64_t flow)
@@ -35,7 +38,12 @@ void explain_flow(struct sentence *out, uint32_t state, uint32_t cause, const st
 	if (links->flow / FLOW_VERDICT > VERDICT_GAVE_UP)
 		sentence_add(out, "; fix the source, and rerun it with dtss rerun --task");
 	if (links->flow & FLOW_CONDITION && state == DTSS_TASK_FAILED && links->flow < FLOW_VERDICT)
-		sentence_add(out, ", because its condition did not exit with status 0 or 1");
+		sentence_add(out, ", because its condition ended with an error");
+	if (links->flow & FLOW_GROUP_UNSUCCESSFUL)
+		sentence_add(out, "; a task of the group that it waited for did not succeed; "
+				  "to run after any outcome, use --after-group any:GROUP");
+	if (links->flow & FLOW_INDEX_CANCELLED)
+		sentence_add(out, "; allow_failure does not cover a cancelled index");
 	if (flow_is_allowed(state, links))
 		sentence_add(out, "; the failure is allowed (allow_failure)");
 }

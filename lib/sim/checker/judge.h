@@ -143,6 +143,7 @@ struct judge_flow {
 	uint8_t allows_failure, has_work, gave_up;
 	uint8_t needs_condition, has_passed;
 	uint8_t said_passed;            /* Its record says that the condition has let it run. */
+	uint8_t is_skipped_by_group;    /* Its record says that its awaited group did not succeed. */
 	uint8_t passes;                 /* The state after an intermediate event, or 0. */
 	uint8_t passing_status;         /* The condition's exit status that lets the task run. */
 	uint8_t needs_items, has_items; /* They have not been read yet; they are stored. */

@@ -344,6 +344,15 @@ static int array_lead_skipped(struct sim *s, const struct judge_array *a)
 	return a->lead && judge_task(s, a->lead)->state == DTSS_TASK_SKIPPED;
 }
 
+/* S66: allow_failure does not cover a cancelled index, unless max_failed explains it or the task says so. */
+static void array_withdraw_allowance(struct judge_task *t, const struct judge_array *a)
+{
+	const int gave_up = a->max_failed && a->failed >= a->max_failed;
+
+	if (a->cancelled && !gave_up && !(t->warnings.allow & DTSS_WARNING_BIT(DTSS_WARNING_CANCELLED_INDEX)))
+		t->flow.allows_failure = 0;
+}
+
 void judge_array_runs_on(struct sim *s, const struct dtss_event *e)
 {
 	const struct judge_array *a = array_of(s, e->task);
@@ -360,6 +369,7 @@ void judge_array_runs_on(struct sim *s, const struct dtss_event *e)
 		sim_violate(s, "S35", "an array's terminal state does not match its indices", e->task, e->to);
 	if (array_lead_skipped(s, a))
 		sim_violate(s, "S15", "an array was not skipped with the array that it follows", e->task, a->lead);
+	array_withdraw_allowance(judge_task(s, e->task), a);
 	if (a->begun != a->all)
 		SOMETIMES(s, SIM_PROBE_ARRAY_GIVEN_UP);
 	SOMETIMES(s, e->to == DTSS_TASK_SUCCEEDED ? SIM_PROBE_ARRAY_SUCCEEDED : SIM_PROBE_ARRAY_FAILED);

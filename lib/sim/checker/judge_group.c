@@ -37,20 +37,42 @@ uint32_t judge_team_lives(struct sim *s, const struct judge_task *t)
 	return count;
 }
 
-static int judge_handler_not_needed(const struct sim *s, const struct judge_task *t)
+static int is_failure(const struct judge_task *t)
 {
-	const struct sim_judge *j = &s->judge;
-	uint64_t id;
+	if (t->state == DTSS_TASK_SKIPPED)
+		return t->unmet;
+	return !judge_is_allowed(t) &&
+	       (t->state == DTSS_TASK_FAILED || t->state == DTSS_TASK_EXPIRED || t->state == DTSS_TASK_QUARANTINED);
+}
 
-	for (id = j->id_base + 1; t->handler && !t->attempts && id <= j->last_id; id = judge_next(j, id)) {
+static int is_unsuccessful(const struct judge_task *t)
+{
+	return is_failure(t) || t->state == DTSS_TASK_CANCELLED;
+}
+
+/* Returns 1 if the latest try of a task in the group of t matches. */
+static int group_has(const struct sim_judge *j, const struct judge_task *t, int (*matches)(const struct judge_task *))
+{
+	for (uint64_t id = j->id_base + 1; id <= j->last_id; id = judge_next(j, id)) {
 		const struct judge_task *other = &j->tasks[JUDGE_AT(id)];
 
-		if (other->run == t->run && !other->successor && !other->superseded && !judge_is_allowed(other) &&
-		    (other->state == DTSS_TASK_FAILED || other->state == DTSS_TASK_EXPIRED ||
-		     other->state == DTSS_TASK_QUARANTINED || (other->state == DTSS_TASK_SKIPPED && other->unmet)))
-			return 0;
+		if (other->run == t->run && !other->successor && !other->superseded && matches(other))
+			return 1;
 	}
-	return t->handler && !t->attempts;
+	return 0;
+}
+
+static int judge_handler_not_needed(const struct sim *s, const struct judge_task *t)
+{
+	return t->handler && !t->attempts && !group_has(&s->judge, t, is_failure);
+}
+
+int judge_team_skips(struct sim *s, const struct judge_task *t)
+{
+	const int needs_success = t->team && t->last && !t->handler && !t->attempts &&
+				  !(t->warnings.allow & DTSS_WARNING_BIT(DTSS_WARNING_GROUP_FAILED));
+
+	return needs_success && !judge_team_lives(s, t) && group_has(&s->judge, t, is_unsuccessful);
 }
 
 /* S14: when all other tasks have finished, a failure handler runs if one of them failed, and is skipped otherwise. */

@@ -391,6 +391,8 @@ void judge_team_retried(struct sim *s, uint64_t id); /* id is a new retry. */
 int judge_final_may_run_again(const struct sim *s, const struct judge_task *t);
 void judge_finals_end(struct sim *s);
 void judge_team_skipped(struct sim *s, uint64_t id);
+/* S66: returns 1 if the task must be skipped, because the group that it waits for has finished without succeeding. */
+int judge_team_skips(struct sim *s, const struct judge_task *t);
 void judge_team_record(struct sim *s, const struct dtss_value_record *r);
 void judge_team_settle(struct sim *s); /* the batch is over */
 /* --- judge_array.c --- */

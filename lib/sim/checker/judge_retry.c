@@ -38,6 +38,7 @@ void judge_retry_prepare(struct sim *s, const struct dtss_batch *b)
 		t->warnings.of_indices = links.array.warnings;
 		t->unmet = (uint8_t)links.unmet;
 		t->warnings.is_after_failure = (links.flow & FLOW_AFTER_FAILURE) != 0;
+		t->flow.is_skipped_by_group = (links.flow & FLOW_GROUP_UNSUCCESSFUL) != 0;
 		t->flow.said_passed = (links.flow & FLOW_PASSED) != 0;
 		dtss_record_free(body, &s->arena.mem);
 	}
@@ -173,6 +174,14 @@ void judge_blamed_event(struct sim *s, const struct dtss_event *e)
 	t->culprit_changed = 1;
 }
 
+/* Returns 1 if the task was skipped because of one of its dependencies. */
+static int retry_needs_culprit(const struct judge_task *t)
+{
+	const int has_other_cause = t->handler || t->dropped || t->flow.is_skipped_by_group;
+
+	return t->state == DTSS_TASK_SKIPPED && !has_other_cause && !judge_is_left_out(t);
+}
+
 /* Did its job wait for that of the other, or for one that did? */
 static int retry_waited(struct sim *s, uint64_t id, uint64_t other)
 {
@@ -213,8 +222,7 @@ void judge_retry_settle(struct sim *s, const struct dtss_batch *b)
 			sim_violate(s, "S2", "a task's record refers to the wrong retry", id, t->successor);
 		if (t->retry_of && j->tasks[JUDGE_AT(t->retry_of)].said_successor != id)
 			sim_violate(s, "S2", "a task's record does not refer to its retry", t->retry_of, id);
-		if ((t->state == DTSS_TASK_SKIPPED && !t->handler && !t->dropped && !judge_is_left_out(t)) !=
-			    (t->culprit != 0) ||
+		if (retry_needs_culprit(t) != (t->culprit != 0) ||
 		    (t->culprit && (j->tasks[JUDGE_AT(t->culprit)].state <
 					    DTSS_TASK_SUCCEEDED + (uint32_t)(!t->shape && !client_waits_otherwise(s)) ||
 				    !retry_waited(s, id, t->culprit))))

@@ -33,6 +33,8 @@ static void task_later(struct sim *s, const struct judge_task *t, const struct d
 		sim_violate(s, "S14", "a group's final task ran before all others had finished", e->task, t->team);
 	if (t->handler)
 		judge_handler_moves(s, t, e);
+	if (judge_team_skips(s, t))
+		sim_violate(s, "S66", "a task became ready although its group has not succeeded", e->task, t->team);
 	if (t->state == DTSS_TASK_BLOCKED && t->last)
 		SOMETIMES(s, SIM_PROBE_TEAM_LAST);
 	if (t->state == DTSS_TASK_BLOCKED)
@@ -186,7 +188,9 @@ static void task_skipped(struct sim *s, struct judge_task *t, const struct dtss_
 	judge_team_skipped(s, e->task);
 	if (t->handler)
 		judge_handler_moves(s, t, e);
-	else if (!judge_doomed(s, t) && !judge_unsure(s, t))
+	else if (t->flow.is_skipped_by_group && judge_team_skips(s, t))
+		SOMETIMES(s, SIM_PROBE_TEAM_LAST_SKIPPED);
+	else if (t->flow.is_skipped_by_group || (!judge_doomed(s, t) && !judge_unsure(s, t)))
 		sim_violate(s, "S15", "a task was skipped although its dependencies can still be met", e->task, 0);
 	SOMETIMES(s, t->state == DTSS_TASK_HELD ? SIM_PROBE_SKIPPED_HELD : SIM_PROBE_SKIPPED);
 	for (i = 0; i < t->after_count; i++) {

@@ -20,12 +20,14 @@ void client_flow_spec(uint32_t number, struct dtss_task_spec *spec)
 		spec->allow |= DTSS_WARNING_BIT(DTSS_WARNING_KEY_FAILED) |
 			       DTSS_WARNING_BIT(DTSS_WARNING_PRIVATE_LIMIT) |
 			       DTSS_WARNING_BIT(DTSS_WARNING_LOWER_LIMIT);
-	if (spec->strict) /* The checker models neither a refused request nor what the last two do to a strict task. */
-		spec->allow |=
-			DTSS_WARNING_BIT(DTSS_WARNING_NEVER_RUNS) | DTSS_WARNING_BIT(DTSS_WARNING_MISSED_FAILURE) |
-			DTSS_WARNING_BIT(DTSS_WARNING_DOUBTFUL_DEPENDENCY) |
-			DTSS_WARNING_BIT(DTSS_WARNING_OLD_DEFINITION) | DTSS_WARNING_BIT(DTSS_WARNING_GROUP_FAILED) |
-			DTSS_WARNING_BIT(DTSS_WARNING_CANCELLED_INDEX);
+	if (spec->strict) /* The checker does not model a refused request. */
+		spec->allow |= DTSS_WARNING_BIT(DTSS_WARNING_NEVER_RUNS) |
+			       DTSS_WARNING_BIT(DTSS_WARNING_MISSED_FAILURE) |
+			       DTSS_WARNING_BIT(DTSS_WARNING_DOUBTFUL_DEPENDENCY) |
+			       DTSS_WARNING_BIT(DTSS_WARNING_OLD_DEFINITION);
+	if (number % 8 < 3) /* The task asks to go on without its input. */
+		spec->allow |= DTSS_WARNING_BIT(DTSS_WARNING_GROUP_FAILED) | DTSS_WARNING_BIT(DTSS_WARNING_NO_RESULT) |
+			       DTSS_WARNING_BIT(DTSS_WARNING_CANCELLED_INDEX);
 	if (number % 7 < 2 && !spec->after_group && !spec->debounce && !spec->array)
 		*(number % 7 ? &spec->run_if : &spec->run_unless) = SIM_CONDITION;
 	if (number % 4 == 3) {

@@ -14,6 +14,7 @@ struct items {
 	uint8_t *item; /* where the current item starts */
 	size_t count;
 	uint8_t verdict;
+	int has_null; /* 1: an item is an unquoted null. */
 };
 
 /* Skips the next byte and returns 1 if it is one of these. */
@@ -64,6 +65,7 @@ static void items_finish(struct items *p)
 
 static void items_copy(struct items *p, const uint8_t *start, const uint8_t *end)
 {
+	p->has_null |= end - start == 4 && memcmp(start, "null", 4) == 0;
 	memcpy(p->item, start, (size_t)(end - start));
 	p->out = p->item + (end - start);
 }
@@ -225,20 +227,22 @@ static void items_lines(struct items *p)
 	}
 }
 
-size_t items_parse(const uint8_t *result, size_t len, int is_accepted, uint8_t *out)
+size_t items_parse(const uint8_t *result, size_t len, int options, uint8_t *out)
 {
-	struct items p = { result, len > 0 ? result + len : result, out + 1, out + 1, 0, VERDICT_ITEMS }, json;
+	struct items p = { result, len > 0 ? result + len : result, out + 1, out + 1, 0, VERDICT_ITEMS, 0 }, json;
 
 	(void)items_take_word(&p, "\xef\xbb\xbf");
 	json = p;
 	if (items_json(&json))
 		p = json;
-	else if (!is_accepted && items_is_other_json(p))
+	else if (!(options & ITEMS_WERE_ACCEPTED) && items_is_other_json(p))
 		p.verdict = VERDICT_BAD_JSON;
 	else
 		items_lines(&p);
 	if (p.verdict == VERDICT_ITEMS && (size_t)(p.out - out - 1) - p.count > DTSS_ITEMS_BYTES_MAX)
 		p.verdict = VERDICT_ITEMS_TOO_LONG;
+	if (p.verdict == VERDICT_ITEMS && p.has_null && options & ITEMS_REJECT_NULL)
+		p.verdict = VERDICT_NULL_ITEM;
 	out[0] = p.verdict;
 	return p.verdict == VERDICT_ITEMS ? (size_t)(p.out - out) : 1;
 }

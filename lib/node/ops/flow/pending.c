@@ -79,7 +79,7 @@ static int pending_look(struct dtss_node *n, struct dtss_time now)
 		return DTSS_E_NOMEM;
 	p->worker->waited = NODE_GIVEN_UP;
 	p->worker->cleanup = pending_request_done;
-	node_items_read(n, p->worker, spec_items_source(view.spec)->task);
+	node_items_read(n, p->worker, view.spec);
 	return 0;
 }
 

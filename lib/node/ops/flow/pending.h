@@ -20,6 +20,8 @@ struct node_run_waits {
 struct node_pending {
 	struct node_request *worker; /* NULL: no task is being looked at. */
 	dtss_task_id task;           /* of that request */
+	int needs_result;            /* 1: that task fails if its source has no result. */
+	int rejects_null;            /* 1: it fails if an item is null. */
 	uint64_t changes;            /* pending_changes() when the pass began */
 	uint64_t at;                 /* the cursor of the pass */
 	uint64_t wake_ns;            /* Another pass begins then, even without a change. 0: never */
@@ -38,12 +40,16 @@ void node_pending_decide(struct dtss_node *n, struct dtss_time now, struct node_
 			 size_t len);
 
 /* items.c */
-void node_items_read(struct dtss_node *n, struct node_request *r, dtss_task_id source);
+/* Reads the items of the pending array, which has this specification, and gives the engine its verdict. */
+void node_items_read(struct dtss_node *n, struct node_request *r, const struct dtss_task_spec *array);
 
-/*
- * items_parse.c: writes the verdict on a result to out, which has len + 2 bytes, and returns its length. If is_accepted is 1, the
- * result has had items before (data 0.4), and JSON that is not an array is read as lines again.
- */
-size_t items_parse(const uint8_t *result, size_t len, int is_accepted, uint8_t *out);
+/* items_parse.c */
+enum items_option {
+	ITEMS_WERE_ACCEPTED =
+		1, /* data 0.4: the result has had items before, so JSON that is no array is read as lines. */
+	ITEMS_REJECT_NULL = 2 /* An unquoted null is not a valid item. */
+};
+/* Writes the verdict on a result to out, which has len + 2 bytes, and returns its length. options has enum items_option. */
+size_t items_parse(const uint8_t *result, size_t len, int options, uint8_t *out);
 
 #endif

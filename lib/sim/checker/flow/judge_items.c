@@ -61,15 +61,16 @@ void judge_items_read(struct sim *s, struct judge_task *t, const struct dtss_eve
 	const uint64_t fence = source->state == DTSS_TASK_SUCCEEDED && !source->marked ? source->fence : 0;
 	const struct judge_fence *f = judge_fence(s, fence);
 	const int count = items_in_result(s, fence);
-	const int is_refused = t->warnings.is_strict && source->state == DTSS_TASK_SUCCEEDED && source->marked;
+	const int may_lack_result = (t->warnings.allow & DTSS_WARNING_BIT(DTSS_WARNING_NO_RESULT)) != 0;
+	const int is_refused = !may_lack_result && source->state == DTSS_TASK_SUCCEEDED && source->marked;
 	const uint32_t to = items_expected_state(count, is_refused);
 	struct judge_array *a = &s->judge.arrays[t->array - 1];
 	/* Older agents store no result, and a power failure loses it. A retry of some indices cannot do without it. */
-	const int needs_result = a->all || (t->warnings.is_strict && fence);
+	const int needs_result = a->all || (!may_lack_result && fence);
 	const int is_missing = (!f || !f->left_ns) && e->to == (needs_result ? DTSS_TASK_FAILED : DTSS_TASK_SUCCEEDED);
 
 	if (is_refused && e->to != DTSS_TASK_FAILED)
-		sim_violate(s, "S66", "a strict array did not fail although its source has no result", e->task, e->to);
+		sim_violate(s, "S66", "an array did not fail although its source has no result", e->task, e->to);
 	if (e->to != to && !is_missing && !(source->removed && e->to == DTSS_TASK_FAILED))
 		sim_violate(s, "S47", "an array does not match the result of its source", e->task, e->to);
 	SOMETIMES(s, items_probe(a, e->to));

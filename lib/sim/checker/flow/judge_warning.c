@@ -88,13 +88,9 @@ void judge_warning_settle(struct sim *s)
 
 		if (t->warnings.must || t->array)
 			warning_check_array(s, judge_id_at(j, at), t);
-		/* An array whose source has left no items may have a warning of its own. */
-		run->may_warn |= t->warnings.may || t->warnings.of_indices || (t->flow.source && !t->started_wall);
-		run->may_warn |= t->warnings.is_after_failure || (t->array && judge_is_allowed(t));
-		if (t->warnings.is_after_failure &&
-		    (!t->last || t->handler || t->warnings.allow & DTSS_WARNING_BIT(DTSS_WARNING_GROUP_FAILED)))
-			sim_violate(s, "S66", "a task is wrongly warned of a failure in its group", judge_id_at(j, at),
-				    0);
+		run->may_warn |= t->warnings.may || t->warnings.of_indices;
+		if (t->warnings.is_after_failure)
+			sim_violate(s, "S66", "a task is warned of a failure in its group", judge_id_at(j, at), 0);
 		if (!(t->warnings.must | t->warnings.of_indices) || !run->now.state ||
 		    run->now.flags & DTSS_RUN_UPGRADED || t->state < DTSS_TASK_SUCCEEDED ||
 		    t->state == DTSS_TASK_CANCELLED)
