@@ -5,14 +5,13 @@ from __future__ import annotations
 import os
 import re
 import shutil
-import socket
 import subprocess
 import sys
 import time
 from pathlib import Path
 
 import mock_systemd
-from harness import BUILD, SOURCE, Postgres, Site, blocks, require, same, source
+from harness import BUILD, SOURCE, Postgres, Site, blocks, cleanup, require, same, source
 from reader import Reader, Step, Terminal
 
 UPDATE = bool(os.environ.get("DTSS_UPDATE_GUIDE"))
@@ -119,8 +118,8 @@ PRODUCTION = [
 
 
 def free_ports(*shown: int) -> dict[str, str]:
-    with Site() as site:
-        free = sorted(site.enter_context(socket.create_server(("127.0.0.1", 0))).getsockname()[1] for _ in shown)
+    """Replace the ports that a page shows. They stay reserved, because a chapter may start its server a minute later."""
+    free = sorted(cleanup.reserve_port() for _ in shown)
     return dict(zip(map(str, shown), map(str, free)))
 
 

@@ -46,7 +46,8 @@ class Shell:
 
     def run(self, command):
         def expire(*_):
-            raise SystemExit(f"{command}: timed out")
+            logs = subprocess.run("tail -n 5 -- *.log", shell=True, capture_output=True, text=True, check=False)
+            raise SystemExit(f"{command}: timed out\n{logs.stdout}")
 
         signal.signal(signal.SIGALRM, expire)
         signal.alarm(COMMAND_TIMEOUT_SECONDS)
