@@ -70,6 +70,7 @@ def test_a_new_job_from_http_does_not_run_outside_the_limit(server, served, decl
     ran = []
     earlier = over_http(server)
     served.task(name="book", **declared)(lambda user: ran.append(dtss.current().job))
+    server.call(f"/tasks/{earlier}")  # The scheduler reads its clock once in a round, and this ends the current round.
     lacking, limited = over_http(server, retry={"attempts_max": 3}), over_http(server, **field)
     served.work(until_idle=True)
     assert sorted(ran) == [earlier, limited]
