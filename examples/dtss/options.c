@@ -53,7 +53,7 @@ static const char *set_parameter(const struct option_arg *arg)
 	static const struct json_field set = { .name = "set" };
 	struct cli *cli = arg->ctx;
 
-	if (cli->command->flags & COMMAND_EDITS && !arg->value[0])
+	if (cli->command->flags & (COMMAND_EDITS | COMMAND_DEPLOYS) && !arg->value[0])
 		cli->defaults = 1;
 	else if (kind_pairs.take(&cli->problem, cli->set, &set, arg->value) != 0)
 		return cli->problem.sentence;

@@ -239,7 +239,6 @@ static int store(struct deployment *d, const char *name)
 	(void)fflush(stdout);
 	schedule_note_queued(d->cli, stored, checked);
 	schedule_note_moved(json_object_get(d->views, task_text(stored, "name")), checked, 1);
-	schedule_warn_long_wait(checked);
 	(void)schedule_warn_unwatched(d->cli, checked, 0);
 	return 0;
 }

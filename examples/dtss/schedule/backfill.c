@@ -19,7 +19,8 @@
 
 /*
  * dtss schedule backfill: the slots of a span, less the excluded days, less those that have a run, are fired in their order.
- * So a backfill that was interrupted can be given again. The scheduler refuses a slot that got its run meanwhile.
+ * So a backfill that was interrupted can be given again. The scheduler refuses a slot that got its run meanwhile, and
+ * without --force one whose run may have been removed.
  */
 
 struct backfill_time {
@@ -34,10 +35,12 @@ struct backfill {
 	struct period period;
 	json_int_t runs;             /* of the schedule, as last heard */
 	json_t *slots;               /* its names are the slots to fire */
-	json_t *stored;              /* its names are the slots that have a task */
 	json_t *days;                /* for each local date, an object whose names are the times of its runs */
 	struct backfill_time *times; /* in order, with those of excluded days */
 	size_t count;
+	size_t doubtful;                          /* slots of days that have too many runs */
+	size_t unknown;                           /* slots whose runs may have been removed */
+	const char *unknown_first, *unknown_last; /* They point into slots. */
 	int64_t margin_ns; /* how far a run from another time zone may be from its period; 0 if runs are too frequent */
 };
 
@@ -131,9 +134,9 @@ static json_t *runs_of_day(const struct backfill *b, int64_t ns)
 }
 
 /* After an edit, a day can have all its runs although one of the new periods has none. */
-static int drop_complete_days(struct backfill *b)
+static void drop_complete_days(struct backfill *b)
 {
-	size_t dropped = 0, doubtful = 0, moved = 0;
+	size_t dropped = 0, moved = 0;
 	char slot[RFC3339_LEN];
 
 	for (const struct backfill_time *time = b->times; time < b->times + b->count; time++) {
@@ -143,7 +146,7 @@ static int drop_complete_days(struct backfill *b)
 		rfc3339_format(slot, time->ns, 0);
 		moved += time->is_dropped && !json_object_get(day, slot);
 		dropped += runs > 0 && runs == time->period.day_count && json_object_del(b->slots, slot) == 0;
-		doubtful += runs > time->period.day_count && json_object_get(b->slots, slot);
+		b->doubtful += runs > time->period.day_count && json_object_del(b->slots, slot) == 0;
 	}
 	if (moved > 0)
 		say("%zu of the skipped times had a run only at another time of the period; add --force to run them",
@@ -151,10 +154,10 @@ static int drop_complete_days(struct backfill *b)
 	if (dropped > 0)
 		say("skipped %zu of the scheduled times, because the day has all its runs at other times; add --force to run them",
 		    dropped);
-	return doubtful == 0 ?
-		       0 :
-		       warn_request(b->cli->task, DTSS_WARNING_REPEATED_BACKFILL,
-				    "the backfill adds to a day that already has more runs than scheduled times");
+	if (b->doubtful > 0)
+		say("refused %zu of the scheduled times, because the day already has more runs than scheduled times; "
+		    "add --force to run them",
+		    b->doubtful);
 }
 
 /* Drops the slot in whose period a run was scheduled. Manual runs and signals never fall on a whole second. */
@@ -184,34 +187,23 @@ static void drop_period(struct backfill *b, int64_t ns, const char *local)
 static int drop_slot_of(void *backfill, json_t *task)
 {
 	const json_t *labels = json_object_get(task, "labels");
-	const char *slot = task_text(labels, "slot");
 	struct backfill *b = backfill;
 
 	if (json_object_get(b->schedule, "tasks") || !json_object_get(labels, "dtss:backfill") ||
 	    strcmp(task_text(task, "state"), "cancelled") != 0)
 		drop_period(b, task_time(labels, "slot"), task_text(json_object_get(task, "env"), "DTSS_SLOT_LOCAL"));
-	(void)json_object_set_new(b->stored, slot, json_true()); /* A failure only causes a needless warning. */
 	return json_object_size(b->slots) == 0;
 }
 
 /* Call it right after a list. Only a time from before the schedule was added can have run in another cell. */
-static int warn_unreachable(const struct backfill *b)
+static int refuse_unreachable(const struct backfill *b)
 {
-	if (!cells_response_is_partial() || json_object_size(b->slots) == 0 ||
+	if (!cells_response_is_partial() || json_object_size(b->slots) == 0 || b->cli->force ||
 	    b->times[0].period.from_ns > task_time(b->schedule, "created"))
 		return 0;
-	return warn_request(
-		b->cli->task, DTSS_WARNING_REPEATED_BACKFILL,
-		"a cell is unreachable, so the backfill cannot skip any times that this schedule ran there");
-}
-
-static int warn_unseen(const struct backfill *b, size_t seen)
-{
-	if (json_object_size(b->slots) == 0 || (json_int_t)seen >= b->runs)
-		return 0;
-	return warn_request(b->cli->task, DTSS_WARNING_REPEATED_BACKFILL,
-			    "some earlier runs of this schedule were removed from the history, or have another owner; "
-			    "if they were in this period, the backfill repeats them; check the times with --dry-run");
+	say("a cell is unreachable, and this schedule may have run there before it was added here; "
+	    "try again later, or add --force to run the times anyway");
+	return -1;
 }
 
 /* A single task has no run record, and neither has a workflow before release 0.4, so only the remaining tasks can tell. */
@@ -223,7 +215,7 @@ static int drop_by_tasks(struct backfill *b)
 
 	snprintf(label, sizeof label, "schedule=%s", task_text(b->schedule, "name"));
 	(void)filter_set(b->cli, "label", label); /* It is the only filter. */
-	b->cli->advisory = 1;                     /* warn_unreachable() reports a missing cell. */
+	b->cli->advisory = 1;                     /* refuse_unreachable() reports a missing cell. */
 	rc = pages_each(b->cli, PAGES_NEWEST, drop_slot_of, b);
 	b->cli->advisory = 0;
 	(void)filter_drop(b->cli, "label");
@@ -233,7 +225,7 @@ static int drop_by_tasks(struct backfill *b)
 		    all - json_object_size(b->slots), all,
 		    json_object_get(b->schedule, "tasks") ? "dtss retry --group GROUP --state failed,cancelled" :
 							    "dtss retry ID");
-	return rc == 0 ? warn_unseen(b, json_object_size(b->stored)) : rc;
+	return rc;
 }
 
 static void drop_by_records(struct backfill *b, const json_t *runs)
@@ -278,16 +270,13 @@ static int warn_about_history(const struct backfill *b, struct call *call, json_
 	int rc = json_array_clear(runs) == 0 && runs_list(b->cli, call, &all, runs) == 0 ?
 			 0 :
 			 call_tell_quiet(b->cli, call);
-	int is_known = json_array_size(runs) == all.limit;
 	const json_t *each;
 	size_t i;
 
-	json_array_foreach (runs, i, each) /* The history is visible from the creation of any visible run on. */
-		is_known |= task_time(each, "created") <= b->times[0].ns;
 	json_array_foreach (json_object_get(b->schedule, "tasks"), i, each)
 		if (rc == 0 && strcmp(task_text(each, "after_run"), all.schedule) == 0)
 			rc = warn_gap(b, each, runs);
-	return rc == 0 && !is_known ? warn_unseen(b, json_array_size(runs)) : rc;
+	return rc;
 }
 
 static int drop_those_that_ran(struct backfill *b)
@@ -308,7 +297,10 @@ static int drop_those_that_ran(struct backfill *b)
 		rc = !is_workflow || runs_are_unavailable(&call) ? drop_by_tasks(b) : call_tell_quiet(b->cli, &call);
 	json_decref(runs);
 	call_fini(&call);
-	return rc == 0 && drop_complete_days(b) == 0 ? warn_unreachable(b) : -1;
+	if (rc != 0)
+		return -1;
+	drop_complete_days(b);
+	return refuse_unreachable(b);
 }
 
 /* A backfill is the way to run the times before a schedule began, so they are not an error. */
@@ -339,10 +331,10 @@ static void print_fired(struct backfill *b, const json_t *schedule, const char *
 
 static int fire(struct backfill *b, struct call *call, const char *slot, const char *body)
 {
-	char rest[RFC3339_LEN + 16], *path;
+	char rest[RFC3339_LEN + 32], *path;
 	int rc;
 
-	snprintf(rest, sizeof rest, "/fire?slot=%s", slot);
+	snprintf(rest, sizeof rest, "/fire?slot=%s%s", slot, b->cli->force ? "&force=yes" : "");
 	path = schedule_path(task_text(b->schedule, "name"), rest);
 	if (!path)
 		return -1;
@@ -350,6 +342,11 @@ static int fire(struct backfill *b, struct call *call, const char *slot, const c
 	free(path);
 	if (rc != 0 && strcmp(task_text(call->json, "code"), "CONFLICT") == 0) {
 		say("skipped %s: this time already has a run, or the schedule is about to run it", slot);
+		return 0;
+	}
+	if (rc != 0 && call_reason(call) == DTSS_REASON_HISTORY_UNKNOWN) {
+		b->unknown_first = b->unknown++ == 0 ? slot : b->unknown_first;
+		b->unknown_last = slot;
 		return 0;
 	}
 	if (rc == 0 && b->cli->json)
@@ -376,7 +373,11 @@ static int fire_all(struct backfill *b, const char *body)
 			break;
 	}
 	call_fini(&call);
-	return rc;
+	if (b->unknown > 0)
+		say("refused %zu of the scheduled times, from %s to %s, because they may have had runs that were removed "
+		    "from the history or have another owner; add --force to run them anyway",
+		    b->unknown, b->unknown_first, b->unknown_last);
+	return b->unknown + b->doubtful > 0 ? -1 : rc;
 }
 
 static int backfill(struct cli *cli, const json_t *schedule)
@@ -385,8 +386,7 @@ static int backfill(struct cli *cli, const json_t *schedule)
 			      .schedule = schedule,
 			      .runs = task_number(schedule, "runs"),
 			      .slots = json_object(),
-			      .days = json_object(),
-			      .stored = json_object() };
+			      .days = json_object() };
 	char *body = NULL;
 	int rc = -1;
 
@@ -398,7 +398,6 @@ static int backfill(struct cli *cli, const json_t *schedule)
 	free(b.times);
 	json_decref(b.slots);
 	json_decref(b.days);
-	json_decref(b.stored);
 	period_close(&b.period);
 	return rc;
 }

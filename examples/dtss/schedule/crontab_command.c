@@ -98,8 +98,6 @@ static void take_program(struct scan *s, const char *word, size_t len)
 		s->facts->detaches = find(detaching, name, strlen(name));
 	s->follows_dtss = strcmp(name, "dtss") == 0;
 	s->facts->starts_dtss |= strcmp(name, "dtssd") == 0 || strcmp(name, "dtss-agent") == 0;
-	if (strcmp(name, "wait") == 0)
-		s->facts->background = 0;
 }
 
 static void take_option(struct scan *s, const char *word, size_t len)
@@ -162,12 +160,9 @@ static void take_script(struct scan *s, struct shell_token script)
 
 	s->names = script.kind == SHELL_WORD;
 	for (; t.kind != SHELL_END; t = shell_next(t.end, script.end)) {
-		s->facts->background |= t.kind == SHELL_BACKGROUND;
-		s->facts->redirects_both |= t.kind == SHELL_REDIRECT_BOTH && s->scripts[0].start == script.start;
 		if (t.kind == SHELL_WORD) {
 			take_word(s, &t);
 		} else if (t.kind == SHELL_REDIRECT) {
-			s->facts->substitutes_output |= t.end[-1] == '>' && t.end[0] == '(';
 			s->skip_next = 1;
 		} else if (t.kind != SHELL_REDIRECT_BOTH) {
 			s->wrapper = NULL;

@@ -12,9 +12,6 @@ struct crontab_command {
 	const char *privileged;            /* a program that needs set-user-ID or set-group-ID, or NULL */
 	const char *detaches;              /* a program that leaves a process behind, or NULL */
 	int starts_dtss;                   /* It runs dtss up, dtssd or dtss-agent. */
-	int background;                    /* It has an & without a later wait. */
-	int redirects_both;                /* It has &>. */
-	int substitutes_output;            /* It has >(...). */
 };
 
 void crontab_command_inspect(const char *command, struct crontab_command *ret);

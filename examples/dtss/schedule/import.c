@@ -188,10 +188,9 @@ static void take_job(struct import *im, const struct crontab_line *line, const c
 	if (single)
 		json_object_set_new(job.schedule, "overlap", json_string("skip"));
 	if (strcmp(command, typed) != 0)
-		say("line %zu: the final & is dropped, because a background process would be killed at once; "
-		    "the task lasts as long as the command",
+		say("line %zu: the final & is dropped, so that the task has the exit status of the command",
 		    line->number);
-	im->errors += import_warn(im, line, command, &facts) != 0;
+	im->errors += import_check_line(im, line, command, &facts) != 0;
 	im->errors += mistakes_check_programs(im->cli->task, json_object_get(job.schedule, "task"), 1) != 0;
 	name_job(im, line, facts.program, &job);
 	check_job(im, line, job.schedule);

@@ -20,7 +20,7 @@ struct import_job {
 	json_t *former;                 /* if the command was edited, the schedule with the old one; else NULL */
 };
 
-/* import.c reads the lines, import_warn.c warns about them, and import_apply.c updates the scheduler. */
+/* import.c reads the lines, import_check.c checks them, and import_apply.c updates the scheduler. */
 struct import {
 	struct cli *cli;
 	const char *file;
@@ -40,9 +40,9 @@ struct import {
 
 /* Returns the value of a variable at the current line. */
 const char *import_variable(const struct import *im, const char *name, const char *otherwise);
-/* Warns if the job would not behave as it does under cron. command is the text that will run. See warn_request(). */
-int import_warn(const struct import *im, const struct crontab_line *line, const char *command,
-		const struct crontab_command *facts);
+/* Refuses a job that looks wrong or would not work as under cron; see refuse_request(). command is the text that will run. */
+int import_check_line(const struct import *im, const struct crontab_line *line, const char *command,
+		      const struct crontab_command *facts);
 /* import_source.c. Makes a path absolute without resolving the links that it names. Returns 0, or -1 with errno set. */
 int import_typed_path(const char *file, char ret_path[PATH_MAX]);
 /* Returns 1 if the source of an existing schedule is the crontab that is being imported, under any name. */

@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include "dtss/client/again.h"
+#include "dtss/client/refusal.h"
 #include "dtss/client/schedule_path.h"
-#include "dtss/output/warn.h"
 #include "dtss/schedule/schedules.h"
 #include "dtss/view/schedule.h"
 #include "dtss/view/view.h"
@@ -170,18 +170,30 @@ static void adopt_unnamed(struct apply *a)
 	}
 }
 
-static void warn_unnamed(const struct apply *a)
+/* Without --prune, the old version of an edited line would run beside the new one. Returns 0, or -1 after printing an error. */
+static int refuse_missing(const struct apply *a)
 {
-	if (json_object_size(a->unmatched) > 0 && strcmp(a->im->source, a->im->unnamed) == 0)
+	const size_t count = json_object_size(a->unmatched);
+	const int is_unnamed = strcmp(a->im->source, a->im->unnamed) == 0;
+
+	if (count > 0 && a->im->cli->prune && is_unnamed)
 		say("warning: all your imports from standard input count as one crontab, so --prune removes the jobs "
 		    "of the others; name each crontab with --source NAME");
+	if (count == 0 || a->im->cli->prune)
+		return 0;
+	say("%zu previously imported %s missing from this crontab, such as %s; add --prune to remove or replace %s, "
+	    "or --source NAME if this is a different crontab",
+	    count, count > 1 ? "schedules are" : "schedule is", json_object_iter_key(json_object_iter(a->unmatched)),
+	    count > 1 ? "them" : "it");
+	say("nothing was imported");
+	return -1;
 }
 
-/* With --prune, a line whose command was edited changes its schedule. Otherwise that schedule has to stay as it is. */
+/* A line whose command was edited changes its schedule. */
 static void match_edited(struct apply *a)
 {
 	import_pair_edited(a->im, a->unmatched);
-	for (struct import_job *job = a->im->jobs; a->im->cli->prune && job < a->im->jobs + a->im->count; job++)
+	for (struct import_job *job = a->im->jobs; job < a->im->jobs + a->im->count; job++)
 		if (job->former)
 			match(a, job, task_text(job->former, "name"), NULL);
 }
@@ -229,12 +241,10 @@ static json_t *merged(const json_t *line, const json_t *there)
 /* Returns the definition to store. A path with a symbolic link replaces the old source, since it survives a switch. */
 static json_t *definition_of(const struct import *im, const struct import_job *job)
 {
-	const json_t *there = job->existing ? job->existing : job->former;
+	const json_t *there = job->existing;
 	json_t *whole = there ? merged(job->schedule, there) : json_incref(job->schedule);
 	json_t *task = json_object_get(whole, "task"), *labels;
 
-	if (there && !job->existing)
-		json_object_set(whole, "name", json_object_get(job->schedule, "name"));
 	if (there && (im->cli->source || strcmp(im->source, im->resolved) != 0)) {
 		labels = json_copy(json_object_get(task, "labels"));
 		json_object_set_new(labels, "crontab", json_string(im->source));
@@ -252,16 +262,12 @@ static int post_verb(struct apply *a, const char *name, const char *verb)
 	return rc;
 }
 
-/* Reports that an edited line has the settings of its former schedule, and keeps it paused if that one is. */
-static int follow_former(struct apply *a, const struct import_job *job, const char *name)
+/* Reports that an edited line has kept the settings of its schedule. */
+static void report_edited(const struct apply *a, const struct import_job *job, const char *name)
 {
-	const char *former = task_text(job->former, "name");
-	const int paused = json_object_get(a->paused, former) != NULL;
-
-	say("line %zu: schedule %s takes its settings from the similar schedule %s%s%s", job->line, name, former,
-	    !a->im->cli->prune && json_object_get(a->unmatched, former) ? ", which remains until you use --prune" : "",
-	    paused ? "; it is paused until you use dtss schedule resume" : "");
-	return paused && !job->existing ? post_verb(a, name, "/pause") : 0;
+	say("line %zu: schedule %s takes its settings from the similar schedule %s%s", job->line, name,
+	    task_text(job->former, "name"),
+	    json_object_get(a->paused, name) ? "; it is paused until you use dtss schedule resume" : "");
 }
 
 /* Returns 1 if a schedule from another crontab already runs this job. */
@@ -297,29 +303,36 @@ static int check_expectation(struct apply *a, const struct import_job *job)
 	}
 	if (rc != 0)
 		say("%s:%zu: nothing was imported; change this line, or the --expect of schedule %s with dtss schedule edit",
-		    a->im->file, job->line, task_text(job->existing ? job->existing : job->former, "name"));
+		    a->im->file, job->line, task_text(job->existing, "name"));
 	json_decref(whole);
 	return rc;
 }
 
-/* An old value may come from dtss schedule edit or from an earlier crontab; nothing records which. Returns 0 or -1. */
-static int warn_overwritten(const struct import *im, const struct import_job *job)
+/*
+ * A value that the crontab does not set may come from dtss schedule edit or from an earlier crontab, and nothing records which.
+ * Returns 0, or -1 after printing an error.
+ */
+static int refuse_overwritten(const struct import *im, const struct import_job *job)
 {
 	const json_t *old = json_object_get(job->existing, "task"), *task = json_object_get(job->schedule, "task");
 	const char *name = task_text(job->existing, "name"), *cwd = task_text(old, "cwd"), *variable;
 	json_t *env = json_object_get(task, "env"), *value;
 	int rc = 0;
 
-	json_object_foreach (json_object_get(old, "env"), variable, value)
-		if (!json_equal(value, json_object_get(env, variable)))
-			rc |= warn_request(
+	json_object_foreach (json_object_get(old, "env"), variable, value) {
+		const json_t *wanted = json_object_get(env, variable);
+		const int is_set_by_crontab = wanted && import_variable(im, variable, NULL);
+
+		if (!json_equal(value, wanted) && !is_set_by_crontab)
+			rc |= refuse_request(
 				im->cli->task, DTSS_WARNING_REPLACED_LIST,
-				"line %zu: the import %s the variable %s of schedule %s; to keep its value, set it in the crontab",
-				job->line, json_object_get(env, variable) ? "changes" : "removes", variable, name);
-	if (cwd[0] && strcmp(cwd, task_text(task, "cwd")) != 0)
-		rc |= warn_request(
+				"line %zu: the import would %s the variable %s of schedule %s; to keep its value, set it in the crontab",
+				job->line, wanted ? "reset" : "remove", variable, name);
+	}
+	if (cwd[0] && strcmp(cwd, task_text(task, "cwd")) != 0 && !import_variable(im, "HOME", NULL))
+		rc |= refuse_request(
 			im->cli->task, DTSS_WARNING_REPLACED_LIST,
-			"line %zu: the import resets the directory of schedule %s; to keep it, start the command with cd %s &&",
+			"line %zu: the import would reset the directory of schedule %s; to keep it, set HOME=%s in the crontab",
 			job->line, name, cwd);
 	return rc;
 }
@@ -342,7 +355,7 @@ static int put_job(struct apply *a, const struct import_job *job)
 	if (rc == 0 && !same && !cli->dry_run)
 		(void)schedule_warn_unwatched(cli, a->call.json, 0);
 	if (rc == 0 && job->former)
-		rc = follow_former(a, job, task_text(whole, "name"));
+		report_edited(a, job, task_text(whole, "name"));
 	if (rc == 0) {
 		a->changes += !same;
 		a->additions += !job->existing;
@@ -359,12 +372,10 @@ static int put_job(struct apply *a, const struct import_job *job)
 
 static int remove_gone(struct apply *a)
 {
-	const struct import *im = a->im;
 	const char *name;
 	json_t *schedule;
-	size_t gone = json_object_size(a->unmatched);
 
-	json_object_foreach (im->cli->prune ? a->unmatched : NULL, name, schedule) {
+	json_object_foreach (a->unmatched, name, schedule) {
 		if (post_verb(a, name, "/remove") != 0)
 			return -1;
 		if (a->additions > 0 && json_object_get(a->paused, name))
@@ -373,9 +384,6 @@ static int remove_gone(struct apply *a)
 			    name);
 		output_printf(stdout, "-\tremoved\t%s\n", name);
 	}
-	if (gone > 0 && !im->cli->prune)
-		say("%zu previously imported %s no longer in this file; use --prune to remove %s", gone,
-		    gone > 1 ? "schedules are" : "schedule is", gone > 1 ? "them" : "it");
 	return 0;
 }
 
@@ -395,12 +403,12 @@ int import_apply(struct import *im)
 	match_all(&a, command_key);
 	match_all(&a, NULL); /* The command or the tags were changed with dtss schedule edit. */
 	adopt_unnamed(&a);
-	if (rc == 0) {
-		warn_unnamed(&a);
+	if (rc == 0)
+		rc = refuse_missing(&a);
+	if (rc == 0)
 		match_edited(&a);
-	}
 	for (size_t i = 0; rc == 0 && i < im->count; i++)
-		rc = warn_overwritten(im, &im->jobs[i]) != 0 ? -1 : check_expectation(&a, &im->jobs[i]);
+		rc = refuse_overwritten(im, &im->jobs[i]) != 0 ? -1 : check_expectation(&a, &im->jobs[i]);
 	for (size_t i = 0; i < im->count; i++) {
 		if (rc == 0)
 			rc = put_job(&a, &im->jobs[i]);

@@ -2,7 +2,7 @@
 #include "dtss/schedule/saved_parameters.h"
 
 #include <stdlib.h>
-#include "dtss/output/warn.h"
+#include <string.h>
 #include "dtss/view/view.h"
 
 #define VARIABLE "DTSS_PARAMETERS"
@@ -72,23 +72,55 @@ int saved_parameters_store(const struct cli *cli, const struct workflow *w)
 	return store(json_array_get(w->tasks, 0), saved ? saved : given);
 }
 
-/* The values may be confidential, so the message has only the name. */
-int saved_parameters_compare(const struct cli *cli, const json_t *stored, const json_t *wanted)
+static const json_t *find_parameter(const json_t *definition, const char *name)
 {
-	json_t *saved = saved_text(stored) ? json_loads(saved_text(stored), 0, NULL) : NULL, *parameter;
+	const json_t *parameter;
 	size_t i;
-	int rc = 0;
+
+	json_array_foreach (json_object_get(definition, "parameters"), i, parameter)
+		if (strcmp(task_text(parameter, "name"), name) == 0)
+			return parameter;
+	return NULL;
+}
+
+/* Returns the name of a parameter that the wanted definition adds and leaves at its default, or NULL. */
+static const char *added_default(const json_t *given, const json_t *stored, const json_t *wanted)
+{
+	const json_t *parameter;
+	size_t i;
 
 	json_array_foreach (json_object_get(wanted, "parameters"), i, parameter) {
 		const char *name = task_text(parameter, "name");
 
-		if (json_object_get(saved, name) && !json_object_get(json_object_get(cli->set, "set"), name) &&
-		    !json_equal(json_object_get(saved, name), json_object_get(parameter, "value")))
-			rc |= warn_request(json_array_get(json_object_get(wanted, "tasks"), 0),
-					   DTSS_WARNING_LOST_PARAMETER,
-					   "schedule %s was deployed with --set %s, and now returns to the default; "
-					   "repeat that option, or give it the default value",
-					   task_text(wanted, "name"), name);
+		if (!find_parameter(stored, name) && !json_object_get(given, name))
+			return name;
+	}
+	return NULL;
+}
+
+/* The values may be confidential, so the messages have only the names. */
+int saved_parameters_compare(const struct cli *cli, const json_t *stored, const json_t *wanted)
+{
+	json_t *saved = saved_text(stored) && !cli->defaults ? json_loads(saved_text(stored), 0, NULL) : NULL, *value;
+	const json_t *given = json_object_get(cli->set, "set");
+	const char *added = added_default(given, stored, wanted), *name;
+	int rc = 0;
+
+	json_object_foreach (saved, name, value) {
+		const json_t *parameter = find_parameter(wanted, name);
+
+		if (parameter && !json_object_get(given, name) &&
+		    !json_equal(value, json_object_get(parameter, "value"))) {
+			say("schedule %s was deployed with --set %s, and would return to the default; "
+			    "repeat --set %s=VALUE, or add --set '' to discard the earlier values",
+			    task_text(wanted, "name"), name, name);
+			rc = -1;
+		} else if (!parameter && added) {
+			say("schedule %s was deployed with --set %s, which its file no longer declares; if that is now "
+			    "called %s, add --set %s=VALUE, and otherwise --set '' to discard the earlier values",
+			    task_text(wanted, "name"), name, added, added);
+			rc = -1;
+		}
 	}
 	json_decref(saved);
 	return rc;

@@ -14,7 +14,7 @@
 int saved_parameters_load(struct cli *cli, const json_t *definition);
 /* Stores the values that were loaded or given in the workflow's tasks. */
 int saved_parameters_store(const struct cli *cli, const struct workflow *w);
-/* Warns of each saved value that the wanted definition replaces with the file's default. stored may be NULL. */
+/* Refuses to replace a saved value with the file's default, unless --set '' asks for that. stored may be NULL. */
 int saved_parameters_compare(const struct cli *cli, const json_t *stored, const json_t *wanted);
 
 #endif

@@ -93,27 +93,6 @@ int schedule_put(struct cli *cli, struct call *call, json_t *schedule, int is_ne
 	return rc;
 }
 
-int schedule_warn_long_wait(const json_t *schedule)
-{
-	const char *overlap = task_text(schedule, "overlap");
-
-	if (!task_text(schedule, "cron")[0] ||
-	    (overlap[0] ? strcmp(overlap, "skip") : task_text(schedule, "signal")[0]))
-		return 0;
-	for (size_t i = 0; i < json_schedule_task_count(schedule); i++) {
-		const json_t *task = json_schedule_task(schedule, i);
-
-		if (json_object_get(task, "give_up_ms") ||
-		    (!json_object_get(task, "check_every_ms") && !json_object_get(task, "after_run")))
-			continue;
-		return warn_request(
-			task, DTSS_WARNING_LONG_WAIT,
-			"schedule %s skips its runs for up to 7 days while %s waits; set give_up on that task, or set overlap to allow",
-			task_text(schedule, "name"), task_text(task, "name")[0] ? task_text(task, "name") : "its task");
-	}
-	return 0;
-}
-
 int schedule_warn(const struct cli *cli, const json_t *schedule, int is_stored)
 {
 	int rc = 0, checks = is_stored;
@@ -128,8 +107,7 @@ int schedule_warn(const struct cli *cli, const json_t *schedule, int is_stored)
 					     !json_object_get(schedule, "tasks"));
 	for (size_t i = 0; checks && rc == 0 && i < json_schedule_task_count(schedule); i++)
 		rc = needs_note(json_schedule_task(schedule, i));
-	if (checks && rc == 0 && (rc = schedule_warn_long_wait(schedule)) == 0 &&
-	    (rc = schedule_warn_unwatched(cli, schedule, 0)) == 0)
+	if (checks && rc == 0 && (rc = schedule_warn_unwatched(cli, schedule, 0)) == 0)
 		rc = needs_check(cli);
 	return rc < 0 ? -1 : 0;
 }

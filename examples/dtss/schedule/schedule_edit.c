@@ -7,6 +7,7 @@
 #include "common/json/json_schedule.h"
 #include "dtss/client/again.h"
 #include "dtss/client/filter.h"
+#include "dtss/client/refusal.h"
 #include "dtss/client/schedule_path.h"
 #include "dtss/files/files.h"
 #include "dtss/output/warn.h"
@@ -78,7 +79,7 @@ static void unset(struct cli *cli, json_t *definition, const char *option)
 }
 
 /* The user may have meant to add a value. Giving the option empty too has emptied the old list, which states the intent. */
-static int warn_replaced(const struct cli *cli, const json_t *task)
+static int refuse_replaced(const struct cli *cli, const json_t *task)
 {
 	static const char *const options[] = { "tag", "prefer-tag", "avoid-tag", "secret", "artifact" };
 	json_t *value;
@@ -90,11 +91,12 @@ static int warn_replaced(const struct cli *cli, const json_t *task)
 		json_array_foreach (json_object_get(cli->given, options[i]) ? json_object_get(task, field) : NULL, k,
 				    value)
 			if (!tag_is_on(value) && !json_lists(cli->task, field, json_string_value(value)) &&
-			    warn_request(cli->task, DTSS_WARNING_REPLACED_LIST,
-					 "--%s replaces the whole list, so %s is removed; to keep it, add --%s %s, "
-					 "and to remove it, add --%s ''",
-					 options[i], json_string_value(value), options[i], json_string_value(value),
-					 options[i]) != 0)
+			    refuse_request(
+				    cli->task, DTSS_WARNING_REPLACED_LIST,
+				    "--%s replaces the whole list, so %s would be removed; to keep it, add --%s %s, "
+				    "and to remove it, add --%s ''",
+				    options[i], json_string_value(value), options[i], json_string_value(value),
+				    options[i]) != 0)
 				return -1;
 	}
 	return 0;
@@ -163,7 +165,7 @@ static int merge(struct cli *cli, json_t *definition, const json_t *old)
 	json_object_foreach (cli->unset, option, value)
 		unset(cli, definition, option);
 	if (!cli->file && (merge_image(cli, json_object_get(definition, "task")) != 0 ||
-			   warn_replaced(cli, json_object_get(definition, "task")) != 0))
+			   refuse_replaced(cli, json_object_get(definition, "task")) != 0))
 		return -1;
 	if (cli->operand_count > 1 && cli->operands[1][0] == '-' && !json_task_has_image(cli->task)) {
 		say("\"%.64s\" would replace the schedule's command; put options before --", cli->operands[1]);

@@ -298,43 +298,30 @@ int command_schedule_show(struct cli *cli)
 	return each_schedule(cli, "GET", "", show);
 }
 
-/* Returns 1 if the run has a record, and therefore obeys the overlap rule. */
-static int note_if_queued(const struct cli *cli, const json_t *schedule)
+static void note_if_waiting(const struct cli *cli, const json_t *schedule)
 {
 	const char *name = task_text(schedule, "last_group");
-	json_t *run = name[0] ? runs_get(cli, name) : NULL;
-	const int found = run != NULL;
+	struct call call = { .quiet = 1 };
+	json_t *run;
 
+	if (strcmp(task_text(schedule, "overlap"), "allow") == 0 && !name[0])
+		return;
+	run = name[0] ? runs_get(cli, name) : NULL;
 	if (strcmp(task_text(run, "state"), "queued") == 0)
 		say("run %s is queued until the schedule's earlier runs have finished", name);
+	if (!name[0] && call_ask_task(cli, &call, task_number(schedule, "last_task")) == 0 &&
+	    json_is_true(json_object_get(call.json, "singleton")) &&
+	    strcmp(task_text(call.json, "state"), "blocked") == 0)
+		say("task %lld waits until the schedule's earlier runs have finished",
+		    (long long)task_number(call.json, "id"));
 	json_decref(run);
-	return found;
-}
-
-/* A manual run without a record ignores the overlap rule, except in a schedule for each worker. */
-static void warn_of_overlap(const struct cli *cli, const json_t *schedule)
-{
-	char label[sizeof "schedule=" + DTSS_NAME_LEN_MAX];
-	struct cli asks = *cli;
-	json_int_t oldest;
-
-	if (note_if_queued(cli, schedule) || strcmp(task_text(schedule, "overlap"), "allow") == 0 ||
-	    task_text(schedule, "each")[0])
-		return;
-	snprintf(label, sizeof label, "schedule=%s", task_text(schedule, "name"));
-	(void)filter_set(&asks, "label", label);
-	(void)filter_set(&asks, "state", "blocked,held,delayed,ready,leased,running");
-	oldest = pages_first_id(&asks);
-	if (oldest > 0 && oldest < task_number(schedule, "last_task"))
-		say("warning: schedule %s has an unfinished earlier run (task %lld); the new run may overlap with it, "
-		    "because --overlap %s does not apply to manual runs",
-		    task_text(schedule, "name"), (long long)oldest, task_text(schedule, "overlap"));
+	call_fini(&call);
 }
 
 /* A schedule for each worker may skip them all; its last task is then an older one. */
 static int fired(struct cli *cli, const json_t *schedule)
 {
-	warn_of_overlap(cli, schedule);
+	note_if_waiting(cli, schedule);
 	if (cli->json)
 		return 0;
 	if (task_text(schedule, "each")[0] && strcmp(task_text(schedule, "skipped"), task_text(schedule, "last")) > 0) {

@@ -22,8 +22,6 @@ int schedule_place(struct cli *cli);
 int schedule_lacks_watcher(const json_t *schedule);
 /* Binds a schedule for files, or for @reboot, to the machine of its task. 0, or -1: told. */
 int schedule_bind(json_t *schedule);
-/* Warns if a task that waits for the default give_up would make the schedule skip its runs; see warn_request(). */
-int schedule_warn_long_wait(const json_t *schedule);
 /* Gives all warnings about a stored schedule. Before that, it only refuses one with a strict task. Returns 0 or -1. */
 int schedule_warn(const struct cli *cli, const json_t *schedule, int is_stored);
 /* Reads --begin and --end again, in the zone of the complete definition. Returns 0, or -1 after printing an error. */

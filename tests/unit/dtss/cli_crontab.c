@@ -115,22 +115,21 @@ END_TEST
 
 static const struct {
 	const char *command, *program, *privileged;
-	int background;
 } commands[] = {
-	{ "cd /srv && ./backup.sh --all >log 2>&1", "backup.sh", NULL, 0 },
-	{ "test -x /usr/sbin/anacron || { cd / && run-parts /etc/cron.daily; }", "run-parts", NULL, 0 },
-	{ "[ -x /bin/a ] && LANG=C nice -n 19 ionice -c3 timeout 1h /bin/a", "a", NULL, 0 },
-	{ "flock -w 5 /tmp/lock -c 'sleep 3; sync.sh'", "sync.sh", NULL, 0 },
-	{ "cd $(dirname /a/b) && /usr/bin/python3 -u report.py", "report.py", NULL, 0 },
-	{ "python3 -c 'print(1 & 2)'", "python3", NULL, 0 },
-	{ "sudo -u postgres pg_dump db", "pg_dump", "sudo", 0 },
-	{ "bash -lc 'cd /x; /usr/bin/sudo make'", "make", "sudo", 0 },
-	{ "echo $(doas id)", "echo", "doas", 0 },
-	{ "ssh host sudo reboot", "ssh", NULL, 0 },
-	{ "curl 'http://h/?a=1&b=2' # & sudo", "curl", NULL, 0 },
-	{ "(serve &) >/dev/null", "serve", NULL, 1 },
-	{ "one & two & wait", "one", NULL, 0 },
-	{ "$JOB", "job", NULL, 0 },
+	{ "cd /srv && ./backup.sh --all >log 2>&1", "backup.sh", NULL },
+	{ "test -x /usr/sbin/anacron || { cd / && run-parts /etc/cron.daily; }", "run-parts", NULL },
+	{ "[ -x /bin/a ] && LANG=C nice -n 19 ionice -c3 timeout 1h /bin/a", "a", NULL },
+	{ "flock -w 5 /tmp/lock -c 'sleep 3; sync.sh'", "sync.sh", NULL },
+	{ "cd $(dirname /a/b) && /usr/bin/python3 -u report.py", "report.py", NULL },
+	{ "python3 -c 'print(1 & 2)'", "python3", NULL },
+	{ "sudo -u postgres pg_dump db", "pg_dump", "sudo" },
+	{ "bash -lc 'cd /x; /usr/bin/sudo make'", "make", "sudo" },
+	{ "echo $(doas id)", "echo", "doas" },
+	{ "ssh host sudo reboot", "ssh", NULL },
+	{ "curl 'http://h/?a=1&b=2' # & sudo", "curl", NULL },
+	{ "(serve &) >/dev/null", "serve", NULL },
+	{ "one & two & wait", "one", NULL },
+	{ "$JOB", "job", NULL },
 };
 
 START_TEST(the_real_program_and_its_hazards_are_found)
@@ -140,7 +139,6 @@ START_TEST(the_real_program_and_its_hazards_are_found)
 	crontab_command_inspect(commands[_i].command, &facts);
 	ck_assert_str_eq(facts.program, commands[_i].program);
 	same(facts.privileged, commands[_i].privileged);
-	ck_assert_int_eq(facts.background, commands[_i].background);
 }
 END_TEST
 

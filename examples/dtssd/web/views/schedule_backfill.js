@@ -8,7 +8,8 @@ import { button, errorText, facts, notice } from "../core/widgets.js";
 import { overrides, parameterFields, periodFields, withRuns } from "./run_model.js";
 import { loadWorkflow, schedulePath } from "./schedule_parts.js";
 
-/** @typedef {import("./schedule_parts.js").Schedule} Schedule */
+/** @typedef {import("./schedule_gaps.js").Schedule} Schedule */
+/** @typedef {import("./schedule_gaps.js").Gap} Gap */
 /** @typedef {Record<string, string>} Period The values of the inputs "from" and "to", and of the parameters. */
 /** @typedef {Record<string, string>} Pairs */
 
@@ -16,6 +17,7 @@ const SLOTS_MAX = 10000;
 const HISTORY_PAGES_MAX = 50;
 const DAY_MS = 86400000;
 const HOUR_MS = 3600000;
+const MINUTE_MS = 60000;
 
 /**
  * @param {Schedule} schedule @param {import("./run_model.js").Parameter[]} parameters @param {Period} period
@@ -53,7 +55,7 @@ async function recordedSlots({ name, tasks }, range) {
     for (const run of found.runs) slots.set(millis(run.scheduled), run.local_time);
     after = found.next || "";
   }
-  return { slots, exact: !after, removed: false };
+  return { slots, exact: !after };
 }
 
 /**
@@ -63,7 +65,6 @@ async function recordedSlots({ name, tasks }, range) {
  */
 async function storedSlots(schedule, from) {
   const slots = new Map();
-  let stopped = 0;
   let after = null;
   for (let count = 0; count < HISTORY_PAGES_MAX; count++) {
     /** @type {{tasks: {state: string, created_at: string, labels: Pairs, env?: Pairs}[], next: number | null}} */
@@ -75,14 +76,13 @@ async function storedSlots(schedule, from) {
       after,
     });
     for (const { state, labels, env = {} } of tasks) {
-      if (state === "cancelled" && "dtss:backfill" in labels && !labels.group) stopped++;
-      else slots.set(millis(labels.slot || 0), env.DTSS_SLOT_LOCAL);
+      const isStopped = state === "cancelled" && "dtss:backfill" in labels && !labels.group;
+      if (!isStopped) slots.set(millis(labels.slot || 0), env.DTSS_SLOT_LOCAL);
     }
-    if (tasks.some((task) => millis(task.created_at) < from)) return { slots, exact: true, removed: false };
-    if (!next) return { slots, exact: true, removed: slots.size + stopped < schedule.runs };
+    if (!next || tasks.some((task) => millis(task.created_at) < from)) return { slots, exact: true };
     after = next;
   }
-  return { slots, exact: false, removed: false };
+  return { slots, exact: false };
 }
 
 /** @param {string | number} time */
@@ -99,8 +99,8 @@ function countByDay(times) {
 }
 
 /**
- * Finds the days that have as many runs as scheduled times, which `dtss schedule backfill` skips too. After an edit, a
- * day can have all its runs although one of the new periods has none.
+ * Finds the days that have at least as many runs as scheduled times, which `dtss schedule backfill` omits too. After an
+ * edit, a day can have all its runs although one of the new periods has none.
  * @param {Schedule} schedule @param {string[]} times @param {number[]} ran
  * @returns {Promise<(time: string) => boolean>} whether the day of a time is complete
  */
@@ -113,14 +113,29 @@ async function completeDays({ name }, times, ran) {
     for (const time of around.times) all.add(time);
   }
   const [scheduled, runs] = [countByDay(all), countByDay(ran)];
-  return (time) => runs.get(dayOf(time)) === scheduled.get(dayOf(time));
+  return (time) => (runs.get(dayOf(time)) || 0) >= (scheduled.get(dayOf(time)) || 1);
+}
+
+/** @param {string} time @param {Gap} gap */
+function isInGap(time, { first, last }) {
+  return millis(first) <= millis(time) && millis(time) <= millis(last);
+}
+
+/**
+ * Returns the period from the first skipped time to the last, in the whole minutes that the inputs take.
+ * @param {Gap[]} gaps @returns {Period}
+ */
+function periodOf(gaps) {
+  if (gaps.length === 0) return { from: "", to: "" };
+  const minute = (/** @type {number} */ ms) => wallClock(ms).slice(0, "2027-01-05T02:30".length);
+  return { from: minute(millis(gaps[0].first)), to: minute(millis(gaps[gaps.length - 1].last) + MINUTE_MS) };
 }
 
 /**
  * Returns the runs to start, or a sentence that says why there are none.
- * @param {Schedule} schedule @param {Period} period
+ * @param {Schedule} schedule @param {Period} period @param {Gap[] | null} gaps If given, only their times count.
  */
-async function plan(schedule, period) {
+async function plan(schedule, period, gaps) {
   const from = fromWallClock(period.from);
   const to = Math.min(Date.now(), period.to ? fromWallClock(period.to) : Infinity);
   if (from >= Date.now()) return "“From” must be in the past.";
@@ -139,8 +154,7 @@ async function plan(schedule, period) {
   const isLocal = zone === (schedule.tz || "UTC") && periods.some((p) => millis(p.to) - millis(p.from) >= HOUR_MS);
   const widen = (time = "", hours = 0) => new Date(millis(time) + (isLocal ? hours * HOUR_MS : 0)).toISOString();
   const whole = { from: widen(periods[0].from, -26), to: widen(periods[periods.length - 1].to, 26) };
-  const { slots, exact, removed } =
-    (await recordedSlots(schedule, whole)) || (await storedSlots(schedule, millis(whole.from)));
+  const { slots, exact } = (await recordedSlots(schedule, whole)) || (await storedSlots(schedule, millis(whole.from)));
   // Manual runs and signals never fall on a whole second.
   const ran = [...slots]
     .filter(([slot]) => slot % 1000 === 0)
@@ -149,13 +163,13 @@ async function plan(schedule, period) {
   const isComplete = isLocal ? await completeDays(schedule, times, ran) : () => false;
   let at = 0;
   const missing = times.filter((time, i) => {
-    if (isComplete(time)) return false;
+    if (isComplete(time) || (gaps && !gaps.some((gap) => isInGap(time, gap)))) return false;
     while (ran[at] < millis(periods[i].from)) at++;
     return at === ran.length || ran[at] >= millis(periods[i].to);
   });
   if (missing.length === 0)
     return `Every scheduled time of this period has already run (${number(times.length)} in all). To repeat a run, open it and rerun or retry its tasks.`;
-  return { missing, existing: times.length - missing.length, exact, removed };
+  return { missing, existing: times.length - missing.length, exact };
 }
 
 /** @param {Schedule} schedule */
@@ -166,7 +180,7 @@ function overlapText({ max_active_runs, overlap }) {
 }
 
 /** @param {Schedule} schedule @param {Exclude<Awaited<ReturnType<typeof plan>>, string>} runs */
-function askToStart(schedule, { missing, existing, exact, removed }) {
+function askToStart(schedule, { missing, existing, exact }) {
   const runs = `${exact ? "" : "up to "}${plural(missing.length, "run")}`;
   return confirm({
     title: `Start ${runs} of ${schedule.name}?`,
@@ -179,11 +193,6 @@ function askToStart(schedule, { missing, existing, exact, removed }) {
         ["Left out", existing > 0 && `${plural(existing, "time")} that already ran`],
       ]),
       missing.length > 1 && h("p", null, overlapText(schedule)),
-      removed &&
-        notice(
-          "warn",
-          "Some earlier runs were removed from the history. If they were in this period, the backfill repeats them.",
-        ),
     ],
   });
 }
@@ -199,6 +208,13 @@ async function submit(schedule, slots, body) {
   let { runs } = schedule;
   let started = 0;
   let handled = 0;
+  let refused = 0;
+  /** @param {unknown} error */
+  const passOver = (error) => {
+    if (!(error instanceof ApiError) || error.status !== 409) throw error;
+    if (error.reason === "history_unknown") refused++;
+    return { runs };
+  };
   const draw = () =>
     patch(
       dialog,
@@ -219,10 +235,9 @@ async function submit(schedule, slots, body) {
   dialog.showModal();
   try {
     for (; handled < slots.length && dialog.open; handled++, draw()) {
-      // The scheduler rejects a time that has got a task in the meantime, so no time runs twice.
-      const after = await post(`${schedulePath(schedule.name)}/fire`, { query: { slot: slots[handled] }, body }).catch(
-        (error) => (error instanceof ApiError && error.status === 409 ? { runs } : Promise.reject(error)),
-      );
+      // The scheduler rejects a time that has got a task in the meantime, or may have had one, so no time runs twice.
+      const query = { slot: slots[handled] };
+      const after = await post(`${schedulePath(schedule.name)}/fire`, { query, body }).catch(passOver);
       started += after.runs > runs ? 1 : 0;
       ({ runs } = after);
     }
@@ -233,6 +248,11 @@ async function submit(schedule, slots, body) {
     dialog.close();
     dialog.remove();
   }
+  if (refused > 0)
+    throw new Error(
+      `Started ${plural(started, "run")} of ${schedule.name}. The scheduler refused ${plural(refused, "time")}, ` +
+        "whose runs may have been removed from the history. To run them anyway, use dtss schedule backfill --force.",
+    );
   return [
     `Started ${plural(started, "run")} of ${schedule.name}.`,
     handled > started && ` The scheduler skipped ${number(handled - started)}.`,
@@ -246,11 +266,14 @@ async function submit(schedule, slots, body) {
  */
 async function backfill(schedule) {
   const { parameters = [] } = await loadWorkflow(schedule);
+  const gaps = (schedule.skipped_times || []).filter((gap) => gap.fillable);
+  const skipped = periodOf(gaps);
   /** @type {Period | null} */
-  let period = { from: `${wallClock(Date.now() - 7 * DAY_MS).slice(0, 10)}T00:00`, to: "" };
+  let period = skipped;
   let problem = "";
   while ((period = await askPeriod(schedule, parameters, period, problem))) {
-    const runs = await plan(schedule, period);
+    const isDefault = period.from === skipped.from && period.to === skipped.to;
+    const runs = await plan(schedule, period, isDefault ? gaps : null);
     problem = typeof runs === "string" ? runs : "";
     if (typeof runs !== "string" && (await askToStart(schedule, runs)))
       return submit(schedule, runs.missing, overrides(parameters, period));

@@ -2,19 +2,17 @@
 #include "dtss/schedule/import.h"
 
 #include <ctype.h>
-#include <limits.h>
 #include <pwd.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 #include "common/names.h"
-#include "dtss/output/warn.h"
+#include "dtss/client/refusal.h"
 #include "dtss/run/mistakes.h"
 
 #define USER_LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-."
 #define USER_LEN_MAX 32
-#define WARN_LINE(...) warn_request(im->cli->task, DTSS_WARNING_CRONTAB_LINE, __VA_ARGS__)
+#define REFUSE_LINE(...) refuse_request(im->cli->task, DTSS_WARNING_CRONTAB_LINE, __VA_ARGS__)
 
 static int is_program(const struct import *im, const char *word)
 {
@@ -26,8 +24,8 @@ static int is_program(const struct import *im, const char *word)
 	       mistakes_in_path(import_variable(im, "PATH", "/usr/bin:/bin"), word);
 }
 
-/* The user may exist only on another host, so a word that is no program counts too if a command seems to follow it. */
-static int warn_user_column(const struct import *im, const struct crontab_line *line, const char *command)
+/* The user may not exist yet, so a word that is no program counts too if a command seems to follow it. */
+static int check_user_column(const struct import *im, const struct crontab_line *line, const char *command)
 {
 	size_t len = strspn(command, USER_LETTERS), gap = strspn(command + len, " \t");
 	const char *next = command + len + gap;
@@ -39,25 +37,17 @@ static int warn_user_column(const struct import *im, const struct crontab_line *
 	snprintf(word, sizeof word, "%.*s", (int)len, command);
 	is_user = strcmp(word, "root") == 0 || getpwnam(word);
 	if (is_user && (has_tab || strcmp(word, "root") == 0 || !is_program(im, word)))
-		return WARN_LINE("line %zu: the command seems to start with a user name (%s); "
-				 "use --system for a crontab with a user column",
-				 line->number, word);
+		return REFUSE_LINE("line %zu: the command seems to start with a user name (%s); "
+				   "use --system for a crontab with a user column",
+				   line->number, word);
+	if (im->cli->on) /* The other host may have the program. */
+		return 0;
 	if ((has_tab || next[0] == '/' || strncmp(next, "cd ", 3) == 0) && !is_program(im, word))
-		return WARN_LINE(
+		return REFUSE_LINE(
 			"line %zu: this host has no program \"%s\" in the crontab's PATH; install it or set PATH "
 			"(if the crontab has a user column, use --system)",
 			line->number, word);
 	return 0;
-}
-
-static int shell_redirects_both(const struct import *im)
-{
-	const char *shell = import_variable(im, "SHELL", "/bin/sh");
-	char path[PATH_MAX];
-
-	if (!im->cli->on && realpath(shell, path))
-		shell = path;
-	return strstr(shell, "bash") || strstr(shell, "zsh") || strstr(shell, "busybox");
 }
 
 /* Returns 1 if the command ends inside quotes, parentheses or braces. */
@@ -95,48 +85,35 @@ static int percent_is_mistake(const char *command, const char *input)
 	       (len == 0 && isalpha((unsigned char)input[0]) && !isalpha((unsigned char)input[1]));
 }
 
-int import_warn(const struct import *im, const struct crontab_line *line, const char *command,
-		const struct crontab_command *facts)
+int import_check_line(const struct import *im, const struct crontab_line *line, const char *command,
+		      const struct crontab_command *facts)
 {
-	static const char killed[] = "all processes of a task are killed when its command exits";
 	size_t number = line->number, len = strcspn(command, " \t");
 	char expression[32];
 	int rc = 0;
 
 	snprintf(expression, sizeof expression, "* * * * %.*s", len < 16 ? (int)len : 16, command);
 	if (!line->user && command[len] && dtss_cron_parse(&(struct dtss_cron){ 0 }, expression, NULL) == 0)
-		rc |= WARN_LINE(
+		rc |= REFUSE_LINE(
 			"line %zu: \"%s\" looks like a sixth time field, but a crontab has five, so it runs as the command",
 			number, expression + strlen("* * * * "));
 	else if (!line->user)
-		rc |= warn_user_column(im, line, command);
+		rc |= check_user_column(im, line, command);
 	else if (!im->cli->on && !getpwnam(line->user))
-		rc |= WARN_LINE(
+		rc |= REFUSE_LINE(
 			"line %zu: this host has no user \"%.64s\"; with --system, a user name precedes each command",
 			number, line->user);
 	if (line->input && percent_is_mistake(line->command, line->input))
-		rc |= WARN_LINE(
+		rc |= REFUSE_LINE(
 			"line %zu: an unescaped %% ends the command, even inside quotes, and the rest becomes its input; "
 			"write \\%% for a percent sign",
 			number);
-	if (facts->background)
-		rc |= WARN_LINE("line %zu: the command starts a background process with &, but %s; "
-				"remove the &, or add wait after it",
-				number, killed);
-	if (facts->redirects_both && !shell_redirects_both(im))
-		rc |= WARN_LINE("line %zu: in a POSIX shell, &> starts a background process, but %s; "
-				"write >FILE 2>&1, or set SHELL=/bin/bash",
-				number, killed);
-	if (facts->substitutes_output)
-		rc |= WARN_LINE("line %zu: the shell does not wait for >(...), and %s, so output can be lost; "
-				"use a pipe, or mkfifo with & and wait",
-				number, killed);
 	if (facts->detaches)
-		rc |= WARN_LINE(
-			"line %zu: %s may start a background process, but %s; run the program in the foreground",
-			number, facts->detaches, killed);
+		rc |= REFUSE_LINE(
+			"line %zu: %s may start a daemon, which is killed when the task ends; run the program in the foreground",
+			number, facts->detaches);
 	if (facts->privileged)
-		rc |= WARN_LINE(
+		rc |= REFUSE_LINE(
 			"line %zu: %s may fail, because tasks run with no-new-privileges (set-user-ID programs gain no "
 			"rights); to run the job as another user, import it with --system and a user column",
 			number, facts->privileged);
