@@ -97,25 +97,32 @@ static int add_unmet(json_t *outcome, const struct dtss_task_view *task)
 	return json_object_set_new(outcome, OUTCOME, json_string("failed"));
 }
 
-static int add_task(json_t *outcome, struct dtss_task_query *query, const struct dtss_task_view *task)
+static int add_task(json_t *outcome, struct dtss_task_query *query, const struct dtss_task_view *task, uint64_t reason)
 {
+	const int is_allowed = task->spec->allow_failure && reason != DTSS_REASON_INDEX_CANCELLED;
+
 	if (query->flags & DTSS_FIND_UNMET) /* These are all counted, so the limit stays. */
 		return add_unmet(outcome, task);
 	if (task->state == DTSS_TASK_SKIPPED && task->cause == DTSS_CAUSE_LEFT_OUT) {
 		query->limit = 0;
 		return json_object_set_new(outcome, OUTCOME, json_string("succeeded"));
 	}
-	if (task->state == DTSS_TASK_SKIPPED || task->spec->allow_failure)
+	if (task->state == DTSS_TASK_SKIPPED || is_allowed)
 		return 0;
 	query->limit--;
 	return add_name(outcome, task);
 }
 
-int group_outcome_add(json_t *outcome, struct dtss_task_query *query, const struct dtss_answer *answer)
+int group_outcome_add(json_t *outcome, struct dtss_node *node, struct dtss_task_query *query,
+		      const struct dtss_answer *answer)
 {
-	for (size_t i = 0; i < answer->u.list.count && query->limit > 0; i++)
-		if (add_task(outcome, query, answer->u.list.tasks[i]) != 0)
+	for (size_t i = 0; i < answer->u.list.count && query->limit > 0; i++) {
+		struct dtss_task_links links = { .size = sizeof links };
+
+		(void)dtss_node_answer_links(node, i, &links);
+		if (add_task(outcome, query, answer->u.list.tasks[i], links.reason) != 0)
 			return -1;
+	}
 	query->after = answer->u.list.next;
 	query->after_ns = answer->u.list.next_ns;
 	/* The group's counts do not show whether its skipped tasks were left out, so a second search looks for one. */

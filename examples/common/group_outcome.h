@@ -18,6 +18,7 @@ const char *group_outcome_wanted(const struct dtss_task_spec *spec);
 json_t *group_outcome_new(const struct dtss_group *group);
 struct dtss_task_query group_outcome_query(const json_t *outcome);
 /* Adds the response to that query, and advances it. Returns 1 if it must be sent again, 0 if not, or -1 without memory. */
-int group_outcome_add(json_t *outcome, struct dtss_task_query *query, const struct dtss_answer *answer);
+int group_outcome_add(json_t *outcome, struct dtss_node *node, struct dtss_task_query *query,
+		      const struct dtss_answer *answer);
 
 #endif

@@ -9,6 +9,7 @@
 #include <time.h>
 #include <unistd.h>
 #include "common/log.h"
+#include "dtss-agent/attempt/attempt_flow.h"
 #include "dtss-agent/base/limits.h"
 #include "dtss-agent/container/container.h"
 #include "dtss-agent/exec/kernel.h"
@@ -280,15 +281,16 @@ static void attempt_collect(struct attempts *all, struct attempt *a, struct dtss
 {
 	int has_succeeded;
 
+	for (int i = 0; i < 2; i++)
+		stream_read(&a->streams[i], all->dir, 1); /* Any remaining writer is not a process of this attempt. */
 	attempt_check_steps(a);
+	attempt_check_flow(a);
 	has_succeeded = a->outcome.cause == DTSS_CAUSE_EXIT && a->outcome.exit_code == 0 &&
 			!(a->streams[0].held && a->interrupted);
 	if (attempt_began(a) && a->heritage.place && has_succeeded)
 		result_find(&a->result, a->heritage.place, a->spawn.account, &a->secrets);
-	for (int i = 0; i < 2; i++) {
-		stream_read(&a->streams[i], all->dir, 1); /* Any remaining writer is not a process of this attempt. */
+	for (int i = 0; i < 2; i++)
 		a->streams[i].held &= !has_succeeded;
-	}
 	if (attempt_files_send(all, a))
 		return;
 	for (int i = 0; i < 2; i++)

@@ -92,7 +92,6 @@ struct attempt {
 	int handles_sigterm;    /* the kin_handling flags that the first process was seen to have */
 	char *here;             /* the caller's directory; NULL: it has none, or was given another */
 	int here_err;           /* why it does not run there; 0: it does */
-	int has_null_item;      /* 1: it is an index of a for_each task, and its item is "null". */
 	int misses_env;         /* 1: the submitter relies on an environment that the task does not get. */
 	char *cwd;              /* where it runs else */
 	char *dir;              /* its own directory; NULL: it was given another */
@@ -180,7 +179,7 @@ int attempt_has_succeeded(const struct attempt *a);
 int attempt_has_own_directory(const struct attempt *a);
 /* attempt_warn.c: call the first once the directory is chosen, and the second once the dependencies' results are there. */
 void attempt_warn_of_environment(struct attempt *a, const struct dtss_task_spec *spec);
-void attempt_warn_of_results(const struct attempts *all, struct attempt *a);
+void attempt_warn_of_results(struct attempt *a);
 /* Adds the warning literal_value about what, and prints the line in the task's stderr. Neither may contain a secret. */
 void attempt_warn_of_literal(const struct attempts *all, struct attempt *a, const char *what, const char *line);
 /* Notes that the task may not enter the submitter's directory. */

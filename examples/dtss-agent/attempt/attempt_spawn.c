@@ -72,13 +72,6 @@ static void attempt_name_groups(struct attempt *a, const struct attempts *all, c
 	a->spawn.memory_limited = a->kin.limited[CGROUP_MEMORY][0] != '\0';
 }
 
-static int has_null_item(const struct dtss_task_spec *spec)
-{
-	const char *item = task_spec_has_items(spec) ? task_spec_variable(spec, "DTSS_ITEM") : NULL;
-
-	return item && strcmp(item, "null") == 0;
-}
-
 int attempt_prepare(struct attempt *a, const struct attempts *all, const struct dtss_agent_start *start)
 {
 	struct dtss_task_spec *spec = NULL;
@@ -113,8 +106,8 @@ int attempt_prepare(struct attempt *a, const struct attempts *all, const struct 
 		a->outcome = fault_outcome(spec ? fault_of_errno(err) : FAULT_WORKER, err);
 	else
 		err = attempt_secrets(a, all, spec, dtss_agent_token(all->engine, start->fence));
-	a->has_null_item = spec && has_null_item(spec);
-	a->spawn.one_output = spec && spec->one_output;
+	/* Only its standard error tells a crashed condition from a false one. */
+	a->spawn.one_output = spec && spec->one_output && !spec->run_if && !spec->run_unless;
 	a->spawn.has_input = spec && spec->input;
 	if (!err)
 		err = attempt_files_prepare(a, spec);
@@ -309,7 +302,7 @@ static int attempt_place(struct attempt *a, const struct attempts *all)
 		err = attempt_directory(a, all);
 	if (!err)
 		err = attempt_group(a, all);
-	attempt_warn_of_results(all, a);
+	attempt_warn_of_results(a);
 	a->spawn.cwd = a->cwd;
 	return err;
 }

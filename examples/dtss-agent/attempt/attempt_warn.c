@@ -62,21 +62,6 @@ static int lists_all_results(const char *text)
 	return 0;
 }
 
-/* This warning must not fail a strict task, so such a task gets a line in its stderr instead. */
-static void warn_of_incomplete_array(const struct attempts *all, struct attempt *a)
-{
-	char id[24], text[128];
-
-	snprintf(id, sizeof id, "%llu", (unsigned long long)a->heritage.incomplete);
-	snprintf(text, sizeof text,
-		 "warning: the task does not get the results of array %s, which has more than %d indices", id,
-		 ARRAY_RESULTS_MAX);
-	if (!a->warnings.is_strict)
-		warnings_add(&a->warnings, NULL, DTSS_WARNING_DOUBTFUL_DEPENDENCY, id);
-	else if (!(a->warnings.allow & DTSS_WARNING_BIT(DTSS_WARNING_DOUBTFUL_DEPENDENCY)))
-		attempt_note(all, a, text);
-}
-
 /* This warning must not fail a strict task, so such a task gets only the line in its stderr. */
 void attempt_warn_of_literal(const struct attempts *all, struct attempt *a, const char *what, const char *line)
 {
@@ -87,14 +72,8 @@ void attempt_warn_of_literal(const struct attempts *all, struct attempt *a, cons
 		warnings_add(&a->warnings, NULL, DTSS_WARNING_LITERAL_VALUE, what);
 }
 
-void attempt_warn_of_results(const struct attempts *all, struct attempt *a)
+void attempt_warn_of_results(struct attempt *a)
 {
-	if (a->has_null_item)
-		attempt_warn_of_literal(all, a, "the item null",
-					"warning: the source of for_each wrote null, which counts as an item; "
-					"for no items, write [] or an empty result");
-	if (a->heritage.incomplete)
-		warn_of_incomplete_array(all, a);
 	for (char **at = a->spawn.argv; a->heritage.links > 0 && *at; at++)
 		if (lists_all_results(*at))
 			warnings_add(&a->warnings, NULL, DTSS_WARNING_DUPLICATE_RESULTS, "");
@@ -124,36 +103,24 @@ void attempt_warn_of_daemons(const struct attempts *all, struct attempt *a, cons
 			     "start a service with systemctl or systemd-run, so that it outlives the task");
 }
 
-/* A trace of the shell, a progress meter and an announcement such as "checking..." are not errors. */
-static int is_progress(const char *line)
-{
-	const char *end = line + strlen(line);
-
-	return line[0] == '+' || end[-1] == '%' || (end - line >= 3 && strcmp(end - 3, "...") == 0);
-}
-
-static void check_output(struct attempt *a, int is_false)
+static void check_output(struct attempt *a)
 {
 	const uint32_t secret = a->streams[0].mask.found;
-	char line[LAST_LINE_LOOK + 1];
 
 	if (secret && !a->spawn.one_output && !a->files.is_condition)
 		warnings_add(&a->warnings, NULL, DTSS_WARNING_MASKED_OUTPUT, a->secrets.all[secret - 1].name);
-	if (is_false && !stream_last_line(&a->streams[1], line, sizeof line) && line[0] && !is_progress(line))
-		warnings_add(&a->warnings, &a->secrets, DTSS_WARNING_CONDITION_ERROR, line);
 }
 
 /* A failure is not silent, and its message needs the room. It keeps only the warnings about missing files, which may explain it. */
 void attempt_warn_of_end(struct attempt *a, struct dtss_typed_outcome *outcome)
 {
 	const int is_false = a->files.is_condition && !a->interrupted && outcome->cause == DTSS_CAUSE_EXIT &&
-			     outcome->exit_code == 1;
+			     outcome->exit_code == 1 && outcome->err == 0;
 
-	check_output(a, is_false);
+	check_output(a);
 	for (const struct noted_warning *w = a->warnings.all;
 	     w < a->warnings.all + DTSS_OUTCOME_WARNINGS_MAX && w->reason; w++) {
-		if (!attempt_has_succeeded(a) && !is_false && w->reason != DTSS_WARNING_STEP_FILES_LOST &&
-		    w->reason != DTSS_WARNING_ITEM_MISMATCH && w->reason != DTSS_WARNING_DOUBTFUL_DEPENDENCY)
+		if (!attempt_has_succeeded(a) && !is_false && w->reason != DTSS_WARNING_STEP_FILES_LOST)
 			continue;
 		outcome->warnings[outcome->warning_count++] = (struct dtss_outcome_warning){ w->reason, w->argument };
 		if (w->reason == DTSS_WARNING_LEFT_FILES && a->warnings.is_strict)

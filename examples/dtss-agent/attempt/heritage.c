@@ -9,6 +9,7 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include "common/flow/withheld.h"
 #include "common/limits.h"
 #include "common/log.h"
 #include "dtss-agent/base/limits.h"
@@ -316,12 +317,26 @@ int heritage_ready(const struct heritage *h)
 	return h->err || h->answered == h->count;
 }
 
+/* If the file system cannot show whether the command uses the results, the command must not start. */
+static int withhold(struct heritage *h)
+{
+	const int err = withheld_begin(h->place);
+
+	if (err == ENOTSUP) {
+		snprintf(h->outage, sizeof h->outage, HERITAGE_INCOMPLETE_TEXT, (unsigned long long)h->incomplete);
+		h->is_lost = 1;
+	}
+	return err;
+}
+
 int heritage_give(struct heritage *h, const struct account *account, char detail[DTSS_DETAIL_LEN_MAX + 1])
 {
 	int err = h->err;
 
 	if (!h->place)
 		return 0;
+	if (!err && h->incomplete)
+		err = withhold(h);
 	if (!err && account->drop &&
 	    ((h->own >= 0 && fchown(h->own, account->uid, account->gid) < 0) ||
 	     chown(h->place, account->uid, account->gid) < 0))

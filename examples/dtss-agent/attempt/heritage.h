@@ -42,7 +42,7 @@ struct heritage {
 	uint64_t final_task;       /* the attempt's own task, if it gets the outcome of its group; else 0 */
 	json_t *outcome;           /* that outcome, as environment variables */
 	struct text sources;       /* the IDs of the dependencies that declare artifacts, as uint64_t */
-	uint64_t incomplete;       /* an array with results that the scheduler cannot pass; or 0 */
+	uint64_t incomplete;       /* an array with missing results, because of which all are withheld; or 0 */
 	size_t links;              /* results that are also there under a name */
 	int made;                  /* the place is there */
 	int err;                   /* why it cannot be had */
@@ -57,6 +57,10 @@ struct heritage {
 	uint64_t retry_ns;         /* not before */
 	uint32_t failures;         /* in a row */
 };
+
+/* The format of the reason why the results are withheld. Its argument is the array's ID. */
+#define HERITAGE_INCOMPLETE_TEXT                                                                                       \
+	"results of array %llu are missing (too many indices, removed ones, or other items); see dtss_results(7)"
 
 /* 0, or a positive errno. */
 int heritage_init(struct heritage *h, const char *dir, uint64_t fence, const struct dtss_task_spec *spec);

@@ -53,6 +53,9 @@ int task_is_allowed_failure(const json_t *task)
 	const json_t *warning;
 	size_t i;
 
+	if (task_reason(task) == DTSS_REASON_INDEX_CANCELLED)
+		return 0;
+	/* data 0.9: a strict array had this warning instead of that reason. */
 	json_array_foreach (json_object_get(task, "warnings"), i, warning)
 		if (json_is_true(json_object_get(task, "strict")) &&
 		    strcmp(task_text(warning, "code"), dtss_reason_code(DTSS_WARNING_CANCELLED_INDEX)) == 0)

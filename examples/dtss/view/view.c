@@ -31,11 +31,17 @@ static const char *short_name(uint32_t reason)
 		[DTSS_REASON_CONDITION_PASSED] = "condition passed",
 	};
 
-	if (reason == DTSS_REASON_INVALID_ITEMS || reason == DTSS_REASON_INDICES_FAILED ||
-	    reason == DTSS_REASON_MAX_FAILED || reason == DTSS_REASON_WAITING_FOR_STORAGE ||
-	    reason == DTSS_REASON_WAITING_FOR_SERVICE)
+	switch (reason) {
+	case DTSS_REASON_INVALID_ITEMS:
+	case DTSS_REASON_INDICES_FAILED:
+	case DTSS_REASON_INDEX_CANCELLED:
+	case DTSS_REASON_MAX_FAILED:
+	case DTSS_REASON_WAITING_FOR_STORAGE:
+	case DTSS_REASON_WAITING_FOR_SERVICE:
 		return dtss_reason_text(reason);
-	return reason < sizeof names / sizeof names[0] ? names[reason] : NULL;
+	default:
+		return reason < sizeof names / sizeof names[0] ? names[reason] : NULL;
+	}
 }
 
 const char *task_cause(const json_t *object)

@@ -53,6 +53,7 @@ struct process {
 	uint64_t id, fence, begin_ns, kill_ns; /* 0: it is not to be killed */
 	int killed;
 	int is_condition;     /* It is never killed, so that the kill hits the command. */
+	int lacks_results;    /* Results of a dependency are missing, so it must not use any. */
 	int has_refused_step; /* A step had another command than its record, so the attempt fails. */
 	size_t name_count;    /* of the steps that were completed or skipped, with their numbers */
 	char **names;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtss/workflow/rehearse.h"
 
+#include <errno.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
@@ -11,6 +12,7 @@
 #include "common/files.h"
 #include "common/group_outcome.h"
 #include "dtss/base/interrupt.h"
+#include "dtss/workflow/stage_flow.h"
 
 /* Ctrl-C ends all processes, and takes the copies away. */
 static volatile sig_atomic_t stopped;
@@ -115,7 +117,7 @@ static int look_at_outcome(struct stage *s, const char *group)
 	query = group_outcome_query(s->outcome);
 	request = (struct dtss_request){ .type = DTSS_REQUEST_FIND, .u.find = &query };
 	while (more > 0)
-		more = ask(s, &request, &answer) == 0 ? group_outcome_add(s->outcome, &query, &answer) : -1;
+		more = ask(s, &request, &answer) == 0 ? group_outcome_add(s->outcome, s->node, &query, &answer) : -1;
 	return more;
 }
 
@@ -260,9 +262,10 @@ static void finish(struct stage *s, struct process *p, int status)
 	struct dtss_typed_outcome outcome = { .cause = DTSS_CAUSE_EXIT, .exit_code = WEXITSTATUS(status) };
 	char text[DTSS_DETAIL_LEN_MAX + 1];
 	struct dtss_outcome packed;
-	int done = WIFEXITED(status) && WEXITSTATUS(status) == 0 && !p->is_condition && !p->has_refused_step;
+	const int has_failed = stage_check_flow(s, p, status) != 0 || p->has_refused_step;
+	int done = WIFEXITED(status) && WEXITSTATUS(status) == 0 && !p->is_condition && !has_failed;
 
-	if (p->has_refused_step && outcome.exit_code == 0)
+	if (has_failed && outcome.exit_code == 0)
 		outcome.exit_code = 1;
 	if (!p->killed && done && is_moment(s, p->task)) {
 		s->over = 1;
@@ -271,7 +274,9 @@ static void finish(struct stage *s, struct process *p, int status)
 	if (WIFSIGNALED(status))
 		outcome =
 			(struct dtss_typed_outcome){ .cause = DTSS_CAUSE_SIGNAL, .signal = (uint32_t)WTERMSIG(status) };
-	if (p->is_condition || (s->specs[p->task].check_every_ms && !done))
+	if (has_failed && WIFEXITED(status))
+		outcome.err = EIO; /* The status then means neither false nor "not yet". */
+	else if (p->is_condition || (s->specs[p->task].check_every_ms && !done))
 		outcome.circumstance = DTSS_CIRCUMSTANCE_SILENT_CHECK;
 	if (p->killed)
 		outcome = (struct dtss_typed_outcome){ .cause = DTSS_CAUSE_RELEASED };

@@ -12,7 +12,9 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 #include "common/array_list.h"
+#include "common/flow/withheld.h"
 #include "common/task_spec.h"
+#include "dtss/workflow/stage_flow.h"
 
 /* A process as an agent starts it: its command, its environment, and where results are. */
 
@@ -64,6 +66,8 @@ static void become(const struct stage *s, const struct process *p, const struct 
 	snprintf(path, sizeof path, "%s/log", s->root);
 	out = open(path, O_WRONLY | O_CREAT | O_APPEND, 0600);
 	if (!argv || in < 0 || out < 0 || setsid() < 0 || dup2(in, 0) < 0 || dup2(out, 1) < 0 || dup2(out, 2) < 0)
+		_exit(CLI_NOT_STARTED);
+	if (p->is_condition && stage_separate_errors(p) != 0)
 		_exit(CLI_NOT_STARTED);
 	put_search();
 	for (size_t i = 0; i < work->spec->env_count; i++)
@@ -162,6 +166,34 @@ static int has_other_item(const struct stage *s, uint64_t id, const char *item)
 	return item && other && strcmp(item, other) != 0;
 }
 
+/* Returns 1 if the array has the index of spec, with the same item. */
+static int has_counterpart(const struct stage *s, size_t array, const struct dtss_task_spec *spec)
+{
+	const uint64_t index = strtoull(spec->array, NULL, 10), id = DTSS_ARRAY_TASK(s->ids[array].v, index);
+	char key[24];
+
+	if (!task_spec_has_items(&s->specs[array]))
+		return array_starts_with(s->specs[array].array, UINT64_MAX, index);
+	snprintf(key, sizeof key, "%" PRIu64, id);
+	return json_object_get(s->items, key) && !has_other_item(s, id, item_of(spec));
+}
+
+/* Returns 1 if a scheduler would report that results of the dependency at this position are missing. */
+static int lacks_results(const struct stage *s, const struct process *p, const struct dtss_task_spec *spec, size_t at)
+{
+	const size_t parent = stage_task(s, spec->after[at].task.v);
+	const uint8_t *when = s->specs[p->task].after_when;
+
+	if (!s->specs[parent].array)
+		return 0;
+	if (spec->array_of)
+		return when && when[at] == DTSS_AFTER_EACH && !has_counterpart(s, parent, spec) &&
+		       !(spec->allow & DTSS_WARNING_BIT(DTSS_WARNING_ITEM_MISMATCH));
+	return s->states[parent] != DTSS_TASK_SKIPPED &&
+	       array_index_at(s->specs[parent].array, ARRAY_RESULTS_MAX) >= 0 &&
+	       !(spec->allow & DTSS_WARNING_BIT(DTSS_WARNING_DOUBTFUL_DEPENDENCY));
+}
+
 /* Of those that it waited for: a file called by its id, and a link by its name. Of an array, an index gets its counterpart's. */
 static void link_results(const struct stage *s, const struct process *p, const struct dtss_task_spec *spec)
 {
@@ -198,7 +230,10 @@ static int make_place(const struct stage *s, struct process *p, const struct dts
 		return -1;
 	remember_item(s, p->id, item_of(spec));
 	link_results(s, p, spec);
-	return 0;
+	for (size_t i = 0; i < spec->after_count; i++)
+		p->lacks_results |= lacks_results(s, p, spec, i);
+	errno = p->lacks_results ? withheld_begin(p->place) : 0;
+	return errno ? -1 : 0;
 }
 
 struct process *stage_spawn(struct stage *s, const struct dtss_work *work, size_t task)

@@ -48,7 +48,7 @@ static void outcome_answered(struct exchange *x, const struct dtss_answer *answe
 		return;
 	}
 	if (o->variables) {
-		more = group_outcome_add(o->variables, &o->query, answer);
+		more = group_outcome_add(o->variables, x->server->node, &o->query, answer);
 	} else {
 		o->variables = group_outcome_new(answer->u.groups.groups);
 		o->query = group_outcome_query(o->variables);

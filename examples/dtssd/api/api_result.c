@@ -15,7 +15,6 @@
 #include "dtssd/api/result_zone.h"
 #include "dtssd/relay/proxy.h"
 #include "dtssd/files/api_files.h"
-#include "dtssd/runs/result_probe.h"
 
 /*
  * The result of a task is that of its newest successful try, from the requested try on:
@@ -53,7 +52,6 @@ enum wanted { WANT_RESULT, WANT_NOTHING, WANT_ARTIFACTS, WANT_INDICES };
 typedef void step_fn(struct exchange *x, const struct dtss_task_view *task);
 
 struct look {
-	struct result_probe probe; /* must be first; searches an array whose results are too many to pass */
 	enum wanted wanted;
 	size_t position;     /* of the dependency in the specification of the agent's task */
 	int64_t asked_index; /* from the query; -1: none */
@@ -81,8 +79,14 @@ struct look {
 	uint64_t own_try;      /* If the request names an index: the try that counts unless a newer array has one. */
 	uint64_t own_item;     /* item_hash() of that try */
 	char name[DTSS_NAME_LEN_MAX + 1];
-	int is_strict, has_removed_index;
-	char loss[160];
+	uint64_t own_array; /* of the agent's task; 0: it is no index */
+	int is_listed;      /* 1: a try of the array has the index among its own. */
+	int is_each;        /* 1: the agent's array has the condition "each" on the dependency. */
+	void (*with_condition)(struct exchange *x); /* is called once is_each is known */
+	uint64_t allow;                             /* of the agent's task */
+	int names_results;                          /* 1: its command line or its condition has DTSS_RESULTS. */
+	int is_incomplete;                          /* 1: the agent must fail the attempt if it uses the results. */
+	char loss[320];
 	struct page page;
 };
 
@@ -108,8 +112,7 @@ static void add_headers(struct exchange *x)
 
 	if (look->agent && look->has_artifacts)
 		MHD_add_response_header(x->response, ARTIFACTS_HEADER, "1");
-	if ((look->has_removed_index || look->probe.has_found) &&
-	    snprintf(id, sizeof id, "%llu", (unsigned long long)look->of) > 0)
+	if (look->is_incomplete && snprintf(id, sizeof id, "%llu", (unsigned long long)look->of) > 0)
 		MHD_add_response_header(x->response, INCOMPLETE_HEADER, id);
 }
 
@@ -364,6 +367,101 @@ static void choose_try(struct exchange *x, const struct dtss_task_view *first, s
 	try_found(x, first);
 }
 
+/* ---- missing input ---- */
+
+static void reply_missing(struct exchange *x, const struct dtss_answer *answer)
+{
+	(void)answer;
+	reply_error(x, DTSS_E_NOT_FOUND, "%s", ((const struct look *)x->state)->loss);
+}
+
+/*
+ * Handles input that the agent's task cannot get, unless the task allows the code. If the task evidently needs that input, this
+ * responds so that it does not start, and returns 1. Agents do not show the response, so the task's stderr gets the reason too.
+ */
+static int refuse_missing(struct exchange *x, uint32_t code, const char *why)
+{
+	struct look *look = x->state;
+
+	if (look->allow & DTSS_WARNING_BIT(code))
+		return 0;
+	look->is_incomplete = 1;
+	if (!look->names_results && !look->has_artifacts)
+		return 0;
+	snprintf(look->loss, sizeof look->loss, "dtss: %s, or use --allow %s if the task does not need them\n", why,
+		 dtss_reason_code(code));
+	notify(x, look->loss, reply_missing);
+	return 1;
+}
+
+/* Only the specification of an index's array shows whether the condition is "each". */
+static void own_array_found(struct exchange *x, const struct dtss_answer *answer)
+{
+	const struct dtss_task_spec *array = answer->result == 0 ? answer->u.task->spec : NULL;
+	struct dtss_request earlier = { .type = DTSS_REQUEST_GET };
+	struct look *look = x->state;
+
+	if (!array) {
+		reply_refusal(x, answer, "record of this index's array");
+		return;
+	}
+	if (task_spec_label(array, DTSS_LABEL_CONTINUES) && array->after_count == 0) {
+		earlier.u.task = answer->u.task->retry_of;
+		exchange_ask(x, &earlier, own_array_found);
+		return;
+	}
+	look->is_each = array->after_when && look->position < array->after_count &&
+			array->after_when[look->position] == DTSS_AFTER_EACH;
+	look->with_condition(x);
+}
+
+static void ask_condition(struct exchange *x, void (*then)(struct exchange *x))
+{
+	struct look *look = x->state;
+
+	look->with_condition = then;
+	exchange_ask(x, &(struct dtss_request){ .type = DTSS_REQUEST_GET, .u.task = { look->own_array } },
+		     own_array_found);
+}
+
+static void judge_unmatched(struct exchange *x)
+{
+	const struct look *look = x->state;
+	char why[192];
+
+	snprintf(why, sizeof why,
+		 "index %lld gets no result and no artifacts, because array %llu lacks that index or has another item "
+		 "for it; give both tasks the same indices or items",
+		 (long long)look->index, (unsigned long long)look->of);
+	if (!look->is_each || !refuse_missing(x, DTSS_WARNING_ITEM_MISMATCH, why))
+		none(x, DTSS_E_NOT_FOUND, "has no matching index");
+}
+
+/* The dependency has no counterpart of the index. An agent asks for the results first, so only that request is judged. */
+static void report_unmatched(struct exchange *x)
+{
+	const struct look *look = x->state;
+
+	if (look->own_array && look->wanted == WANT_RESULT)
+		ask_condition(x, judge_unmatched);
+	else
+		none(x, DTSS_E_NOT_FOUND, "has no such index");
+}
+
+static void report_too_large(struct exchange *x, int has_success)
+{
+	const struct look *look = x->state;
+	char why[160];
+
+	snprintf(why, sizeof why,
+		 "array %llu passes on no results, because it has more than %d indices; split the array",
+		 (unsigned long long)look->of, ARRAY_RESULTS_MAX);
+	if (!has_success || !refuse_missing(x, DTSS_WARNING_DOUBTFUL_DEPENDENCY, why))
+		none(x, DTSS_E_NOT_FOUND, "has too many indices");
+}
+
+/* ---- indices ---- */
+
 static void index_chosen(struct exchange *x, const struct dtss_task_view *task)
 {
 	struct look *look = x->state;
@@ -376,6 +474,8 @@ static void index_chosen(struct exchange *x, const struct dtss_task_view *task)
 		visit(x, look->must_exist = look->array_before, look_for_index);
 	else if (look->own_try)
 		visit(x, look->own_try, deliver);
+	else if (!look->is_listed)
+		report_unmatched(x);
 	else
 		none(x, DTSS_E_NOT_FOUND, "has no such index");
 }
@@ -387,6 +487,14 @@ static void index_found(struct exchange *x, const struct dtss_task_view *task)
 	choose_try(x, task && task->spec->array_of == look->array && !task->retry_of.v ? task : NULL, index_chosen);
 }
 
+static int lists_index(struct exchange *x, const struct dtss_task_view *array, int64_t index)
+{
+	struct dtss_task_links links = { .size = sizeof links };
+
+	(void)dtss_node_answer_links(x->server->node, 0, &links);
+	return array_starts_with(array->spec->array, links.indices.count, (uint64_t)index);
+}
+
 static void look_for_index(struct exchange *x, const struct dtss_task_view *array)
 {
 	struct look *look = x->state;
@@ -394,6 +502,7 @@ static void look_for_index(struct exchange *x, const struct dtss_task_view *arra
 
 	look->array = x->task;
 	look->array_before = 0;
+	look->is_listed |= !is_array(array) || lists_index(x, array, look->index);
 	if (!is_array(array) || look->array < look->own_try) {
 		index_chosen(x, NULL);
 		return;
@@ -458,11 +567,6 @@ static void look_for_indices(struct exchange *x, const struct dtss_task_view *ta
 		none(x, DTSS_E_NOT_FOUND, "is no array");
 }
 
-static void pass_no_results(struct exchange *x)
-{
-	none(x, DTSS_E_NOT_FOUND, "has too many indices");
-}
-
 /* Chooses the indices of the page. A retry has only some of them, so the oldest array decides. */
 static void look_for_page(struct exchange *x, const struct dtss_task_view *task)
 {
@@ -485,7 +589,7 @@ static void look_for_page(struct exchange *x, const struct dtss_task_view *task)
 	for (page->count = 0; page->count < ARRAY_RESULTS_PAGE && first + page->count < total; page->count++)
 		page->indices[page->count] = all[first + page->count];
 	if (!page->pages) {
-		result_probe(x, look->newest_array, pass_no_results);
+		report_too_large(x, page->has_entry || task_spec_earlier_array(task->spec, task->retry_of.v));
 	} else if (task_spec_earlier_array(task->spec, task->retry_of.v)) {
 		visit(x, look->must_exist = task->retry_of.v, look_for_page);
 	} else if (!page->has_entry && (task_spec_has_items(task->spec) ||
@@ -503,27 +607,16 @@ static void refuse_older_agent(struct exchange *x, const struct dtss_answer *ans
 	reply_error(x, DTSS_E_UNSUPPORTED, "the dependency has artifacts, which need an agent of release 0.4");
 }
 
-static void refuse_incomplete(struct exchange *x, const struct dtss_answer *answer)
-{
-	(void)answer;
-	reply_error(x, DTSS_E_NOT_FOUND, "%s", ((const struct look *)x->state)->loss);
-}
-
-/* Only a strict task must not run on a part of its input. Agents do not show the response, so its stderr gets the reason too. */
-static void report_loss(struct exchange *x)
+static void report_removed(struct exchange *x)
 {
 	struct look *look = x->state;
+	char why[160];
 
-	snprintf(
-		look->loss, sizeof look->loss,
-		"dtss: the results of array %llu are incomplete, because task %llu was removed; submit the array again\n",
-		(unsigned long long)look->of, (unsigned long long)x->task);
-	if (look->is_strict) {
-		notify(x, look->loss, refuse_incomplete);
-		return;
-	}
-	look->has_removed_index = 1;
-	look->step(x, NULL);
+	snprintf(why, sizeof why,
+		 "the results of array %llu are incomplete, because task %llu was removed; submit the array again",
+		 (unsigned long long)look->of, (unsigned long long)x->task);
+	if (!refuse_missing(x, DTSS_WARNING_DOUBTFUL_DEPENDENCY, why))
+		look->step(x, NULL);
 }
 
 static void deliver(struct exchange *x, const struct dtss_task_view *task)
@@ -531,7 +624,7 @@ static void deliver(struct exchange *x, const struct dtss_task_view *task)
 	struct dtss_request request = { .type = DTSS_REQUEST_LOG_READ, .u.log_read.task = { x->task } };
 	struct dtss_task_links links = { .size = sizeof links };
 	struct look *look = x->state;
-	char what[32], why[256];
+	char why[256];
 
 	(void)dtss_node_answer_links(x->server->node, 0, &links); /* else it has none */
 	if (!task) {
@@ -546,11 +639,7 @@ static void deliver(struct exchange *x, const struct dtss_task_view *task)
 			 (unsigned long long)DTSS_ARRAY_TASK(x->task, 1));
 		none(x, DTSS_E_NOT_FOUND, why);
 	} else if (look->item && item_hash(task->spec) && item_hash(task->spec) != look->item) {
-		none(x, DTSS_E_NOT_FOUND,
-		     "has another item"); /* Only one of the arrays has run again with new items. */
-		snprintf(what, sizeof what, "%llu", (unsigned long long)look->of);
-		if (look->wanted == WANT_ARTIFACTS)
-			MHD_add_response_header(x->response, OTHER_ITEM_HEADER, what);
+		report_unmatched(x);
 	} else if (task->state == DTSS_TASK_SUCCEEDED && look->wanted == WANT_ARTIFACTS) {
 		reply_artifacts(x, task, look->block);
 	} else if (task->state == DTSS_TASK_SUCCEEDED) {
@@ -609,7 +698,7 @@ static void visited(struct exchange *x, const struct dtss_answer *answer)
 		       "dtss: this agent cannot receive the artifacts of the task's dependencies; upgrade it to release 0.4\n",
 		       refuse_older_agent);
 	else if (!task && x->task == look->must_exist && look->agent && !look->own_try && !look->has_failed_try)
-		report_loss(x);
+		report_removed(x);
 	else
 		look->step(x, task);
 }
@@ -631,7 +720,6 @@ static void look_free(void *state)
 	struct look *look = state;
 
 	text_fini(&look->page.body);
-	free(look->probe.indices);
 	free(look);
 }
 
@@ -738,28 +826,26 @@ static const struct dtss_task_spec *attempt_spec(struct exchange *x, struct pare
 	return NULL;
 }
 
-/* An index gets the files of all indices, unless the condition is "each". Only the specification of its array shows that. */
-static void own_array_found(struct exchange *x, const struct dtss_answer *answer)
+/* An index gets the files of all indices, unless the condition is "each". */
+static void look_for_files_of_index(struct exchange *x)
 {
-	const struct dtss_task_spec *array = answer->result == 0 ? answer->u.task->spec : NULL;
-	struct dtss_request earlier = { .type = DTSS_REQUEST_GET };
 	struct look *look = x->state;
 
-	if (!array) {
-		reply_refusal(x, answer, "record of this index's array");
-		return;
-	}
-	if (task_spec_label(array, DTSS_LABEL_CONTINUES) && array->after_count == 0) {
-		earlier.u.task = answer->u.task->retry_of;
-		exchange_ask(x, &earlier, own_array_found);
-		return;
-	}
-	if (!array->after_when || look->position >= array->after_count ||
-	    array->after_when[look->position] != DTSS_AFTER_EACH) {
+	if (!look->is_each) {
 		look->index = look->asked_index;
 		look->item = 0;
 	}
 	look_again(x);
+}
+
+static int names_results(const struct dtss_task_spec *spec)
+{
+	const char *condition = spec->run_if ? spec->run_if : spec->run_unless;
+
+	for (size_t i = 0; i < spec->argc; i++)
+		if (strstr(spec->argv[i], "DTSS_RESULTS"))
+			return 1;
+	return condition && strstr(condition, "DTSS_RESULTS");
 }
 
 static void look_for_parent(struct exchange *x, const struct parent *parent, const struct dtss_task_spec *spec,
@@ -778,7 +864,9 @@ static void look_for_parent(struct exchange *x, const struct parent *parent, con
 	look->item = item_hash(spec);
 	look->asked_index = parent->index;
 	look->of = parent->of.v;
-	look->is_strict = spec->strict != 0;
+	look->own_array = spec->array_of;
+	look->allow = spec->allow;
+	look->names_results = names_results(spec);
 	look->since_ns = parent->since_ns;
 	look->is_pinned = (conditions_on(spec, parent->of) & 1U << DTSS_AFTER_ITEMS) != 0;
 	look->page.number = parent->page;
@@ -793,8 +881,7 @@ static void look_for_parent(struct exchange *x, const struct parent *parent, con
 	name = task_spec_variable(spec, variable);
 	snprintf(look->name, sizeof look->name, "%s", name ? name : "");
 	if (spec->array_of && wanted >= WANT_ARTIFACTS)
-		exchange_ask(x, &(struct dtss_request){ .type = DTSS_REQUEST_GET, .u.task = { spec->array_of } },
-			     own_array_found);
+		ask_condition(x, look_for_files_of_index);
 	else
 		look_again(x);
 }

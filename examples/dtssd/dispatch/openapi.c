@@ -306,7 +306,6 @@ static void add_headers(json_t *responses, const struct route *route)
 			add_header(response, LEADER_HEADER, "string", "From a standby: the leader's URL, or none");
 		if (route->handle == api_worker_result && status[0] == '2') {
 			add_header(response, ARTIFACTS_HEADER, "integer", "1 if the dependency declares artifacts");
-			add_header(response, OTHER_ITEM_HEADER, "integer", "A dependency whose index has another item");
 			add_header(response, INCOMPLETE_HEADER, "integer", "An array whose results are not all passed");
 		}
 	}

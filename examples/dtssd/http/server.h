@@ -115,7 +115,6 @@ struct server {
 	struct expected expected;
 	struct recent *recents;          /* see recent.h */
 	json_t *v1_tags;                 /* of placement workers, in the order in which they told them */
-	uint64_t array_without_results;  /* the last one that runs/result_probe.c has searched in vain; 0: none */
 	uint64_t touches;                /* calls of server_touch() */
 	uint64_t touched[TOUCH_BUCKETS]; /* the value of touches at the latest call, by task ID modulo the size */
 };

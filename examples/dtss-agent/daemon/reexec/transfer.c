@@ -289,6 +289,7 @@ static void attempt_place_transfer(struct attempt *a, const struct attempts *all
 	STATE_NUMBER(s, "foreign_env", a->spawn.foreign_env);
 	state_string(s, "place", &a->heritage.place);
 	STATE_NUMBER(s, "place_made", a->heritage.made);
+	STATE_NUMBER(s, "incomplete", a->heritage.incomplete);
 	account_transfer(a, all->accounts, s);
 	state_string(s, "here", &a->here);
 	STATE_NUMBER(s, "here_err", a->here_err);
