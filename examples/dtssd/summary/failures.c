@@ -69,9 +69,10 @@ const struct json_shape api_failures_query = { JSON_SHAPE("FailuresQuery", query
 static enum scan_verdict judge_task(struct scan *scan, const struct json_shown *shown)
 {
 	const struct dtss_task_spec *spec = shown->task->spec;
+	const int is_allowed = spec->allow_failure && shown->links.reason != DTSS_REASON_INDEX_CANCELLED;
 
 	(void)scan;
-	return shown->links.retried_by.v || spec->array_of || spec->allow_failure ? SCAN_SKIP : SCAN_KEEP;
+	return shown->links.retried_by.v || spec->array_of || is_allowed ? SCAN_SKIP : SCAN_KEEP;
 }
 
 static int is_same_failure(const struct brief *a, const struct brief *b)

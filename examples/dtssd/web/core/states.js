@@ -87,12 +87,20 @@ export function isLeftOut({ reason }) {
 }
 
 /**
+ * allow_failure does not cover an array with a cancelled index.
+ * @param {Stateful} task
+ */
+export function mayFail({ allow_failure: allowed, reason }) {
+  return Boolean(allowed) && reason !== "index_cancelled";
+}
+
+/**
  * The state under which a task is shown and counted. The UI adds "left_out" and "allowed" to the scheduler's states.
  * @param {Stateful} task
  */
 export function shownState(task) {
   if (isLeftOut(task)) return "left_out";
-  return task.allow_failure && FAILURES.includes(task.state) ? "allowed" : task.state;
+  return mayFail(task) && FAILURES.includes(task.state) ? "allowed" : task.state;
 }
 
 /**

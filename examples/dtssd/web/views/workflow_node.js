@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // A node of GET /groups/{name}/graph: a task, or a whole task array.
 import { number, plural, runTime } from "../core/format.js";
-import { FAILURES, isFinished, isLeftOut, look, markOf, warningCodes } from "../core/states.js";
+import { FAILURES, isFinished, isLeftOut, look, markOf, mayFail, warningCodes } from "../core/states.js";
 import { contains } from "./parts.js";
 
 /**
@@ -23,7 +23,7 @@ export function nodeName(node) {
  * @param {GraphNode} node
  */
 export function hasFailed(node) {
-  if (node.allow_failure) return false;
+  if (mayFail(node)) return false;
   return (
     FAILURES.includes(node.state) ||
     (!isFinished(node.state) && node.indices !== undefined && Boolean(node.indices.failed))
