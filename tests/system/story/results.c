@@ -125,12 +125,12 @@ START_TEST(they_are_those_of_the_user)
 }
 END_TEST
 
-START_TEST(a_strict_task_fails_if_its_array_has_lost_an_index)
+START_TEST(a_task_fails_if_its_array_has_lost_an_index)
 {
 	prints("dtss submit --array 0-4:2 -- sh -c 'echo $DTSS_ARRAY_INDEX | tee \"$DTSS_RESULT\"'; dtss wait 1 >said 2>&1;"
 	       "dtss logs --array 1 | sort; dtss run --after 1 -- sh -c 'ls \"$DTSS_RESULTS\"/1'; dtss rm 4 >said 2>&1",
 	       "1\n0\n2\n4\n0\n2\n4\n");
-	refuses("dtss run --strict --after 1 -- echo ran || exit 1",
+	refuses("dtss run --after 1 -- sh -c 'echo ran $DTSS_RESULTS' || exit 1",
 		"the results of array 1 are incomplete, because task 4 was removed");
 }
 END_TEST
@@ -147,7 +147,7 @@ Suite *suite_story_results(void)
 	tcase_add_test(tcase, the_task_that_took_its_place_answers);
 	tcase_add_test(tcase, tasks_find_the_results_of_those_before_them);
 	tcase_add_test(tcase, a_task_gets_the_large_results_of_an_array);
-	tcase_add_test(tcase, a_strict_task_fails_if_its_array_has_lost_an_index);
+	tcase_add_test(tcase, a_task_fails_if_its_array_has_lost_an_index);
 	tcase_add_test(tcase, it_waits_for_a_scheduler_that_is_away);
 	suite_add_tcase(suite, tcase);
 	tcase = tcase_create("users");

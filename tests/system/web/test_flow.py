@@ -72,7 +72,7 @@ def test_waits_and_failures_are_explained(page, cluster):
     for name, state in {"report": "skipped", "late": "failed", "odd": "failed", "arrived": "delayed"}.items():
         cluster.wait_state(ids[name], state)
     page.open(cluster, route)
-    for reason in "is not valid JSON", "late failed: gave up waiting", "its condition did not exit with status 0 or 1":
+    for reason in "is not valid JSON", "late failed: gave up waiting", "its condition ended with an error":
         page.find(".failures", reason)
     page.find(f"[data-node='{ids['report']}']", "Skipped")
     page.find(f"[data-node='{ids['arrived']}']", "Between checks")

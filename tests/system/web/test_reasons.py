@@ -83,7 +83,10 @@ def submit_all(cluster):
     }
     new(debounce="d", debounce_ms=HOUR)
     ids["dependency"], ids["waiting_for_dependency"] = new(after=[ids["exit"]]), new(after=[ids["held"]])
-    ids["no_items"] = new(after=[f"items:{ids['succeeded']}"])
+    ids["no_items"] = new(after=[f"items:{new(': >$DTSS_RESULT')}"])
+    ids["index_cancelled"] = new(array="0-0", allow_failure=True, tags=["none"])
+    cluster.wait_state(ids["index_cancelled"], "running")
+    cluster.api("POST", f"tasks/{ids['index_cancelled'] + 1}/cancel")
     ids["invalid_items"] = new(after=[f"items:{new('seq 10001 >$DTSS_RESULT')}"])
     ids["marked"] = cluster.api("POST", f"tasks/{new(hold=True)}/mark", {"state": "succeeded"})["id"]
     array = new(hold=True, array="1-2")

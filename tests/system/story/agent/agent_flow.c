@@ -112,7 +112,7 @@ END_TEST
 START_TEST(the_outcome_of_a_group_ignores_what_is_harmless)
 {
 	yields("add() { dtss submit --group \"$@\" >id; }\n"
-	       "outcome() { dtss run --group $1 --after-group $1 -- sh -c "
+	       "outcome() { dtss run --group $1 --after-group any:$1 -- sh -c "
 	       "'echo $DTSS_GROUP_OUTCOME $DTSS_GROUP_FAILED_COUNT $DTSS_GROUP_FAILED'; }\n"
 	       "add a --allow-failure -- false; outcome a\n"
 	       "add b --allow-failure --name may -- false; add b --name must -- false; outcome b\n"

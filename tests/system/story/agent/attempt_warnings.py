@@ -80,13 +80,6 @@ def files():
     s.check(("true", {"after": [source], "artifacts": ["out"]}))
     Path("café").touch()
     same(s.dtss("run", "--upload", "caf?", "--", "ls"), "café\n")
-    lists = [s.sh(f"echo {item} >$DTSS_RESULT") for item in "ab"]
-    first = s.sh("touch out", after=[f"items:{lists[0]}"], artifacts=["out"])
-    for items, expected in zip(lists, ([], ["item_mismatch"])):
-        second = s.sh("true", after=[f"items:{items}", f"each:{first}"])
-        s.wait_state(second, "succeeded")
-        view = json.loads(s.dtss("show", "--json", f"{second}[0]"))
-        same([warning["code"] for warning in view.get("warnings", [])], expected)
     has(s.warnings(s.sh("echo weights >model.pt", strict=True), "failed")["left_files"], "the worker keeps")
     same([path.read_text() for path in Path("w").glob("unsent-*/model.pt")], ["weights\n"])
 
@@ -94,7 +87,6 @@ def files():
 def commands():
     s = Site()
     named = {"after": [s.sh("echo 1 >$DTSS_RESULT", name="left")]}
-    condition = {"argv": ["true"], "state": "skipped"}
     s.check(
         ("sleep 60 & tail -f /dev/null &", {}, "killed_processes", "before 2 of its", "--allow killed_processes"),
         ("(sleep 60; true) &", {}, "killed_processes"),
@@ -112,14 +104,6 @@ def commands():
         ("echo OWNER TO postgres", {"secrets": ["DB"]}, "masked_output", "value of DB"),
         ("echo postgres >&2", {"secrets": ["DB"]}),
         ("echo postgres", {"secrets": ["DB"], "one_output": True}),
-        ("", {**condition, "run_if": "echo ImportError: x >&2; false"}, "condition_error", ": ImportError: x;"),
-        ("", {**condition, "run_if": "echo no postgres >&2; false", "secrets": ["DB"]}, "condition_error", "no ***"),
-        ("", {"argv": ["true"], "run_unless": "echo oops >&2; false"}, "condition_error"),
-        ("", {**condition, "run_if": "echo nothing new; false"}),
-        ("", {**condition, "run_if": "set -x; false"}),
-        ("", {**condition, "run_if": r"printf '\r0 of 2\r2 of 2\n' >&2; false"}),
-        ("", {**condition, "run_if": "echo checking... >&2; false"}),
-        ("", {"argv": ["true"], "run_if": "echo note >&2"}),
         ('cat "$DTSS_RESULTS"/*', named, "duplicate_results"),
         ('cat "${DTSS_RESULTS}/"* | wc', named, "duplicate_results"),
         ('cat "$DTSS_RESULTS"/[0-9]* "$DTSS_RESULTS"/*t', named),

@@ -8,7 +8,7 @@ Suite *suite_story_cli_group(void);
 START_TEST(a_group_is_counted_waited_for_and_has_a_last_task)
 {
 	expect("dtss submit --hold --group night -- true && dtss submit --group night -- false && "
-	       "dtss submit --group night --after-group night -- echo last && dtss wait 2; dtss group ls && dtss why 3",
+	       "dtss submit --group night --after-group any:night -- echo last && dtss wait 2; dtss group ls && dtss why 3",
 	       "1\n2\n3\nnight\tclosed\t3\t1 blocked, 1 held, 1 failed\n"
 	       "waits for group \"night\", which has 1 unfinished task\n");
 	cluster_scheduler_kill(&c);
@@ -18,7 +18,7 @@ START_TEST(a_group_is_counted_waited_for_and_has_a_last_task)
 	cli_shell(&c, &run, "dtss submit --group night -- true");
 	ck_assert_int_eq(run.status, 1);
 	ck_assert_ptr_nonnull(strstr(run.err, "group"));
-	expect("dtss submit --hold --group day -- true; dtss submit --group day --after-group day -- echo bye; "
+	expect("dtss submit --hold --group day -- true; dtss submit --group day --after-group any:day -- echo bye; "
 	       "dtss cancel --yes --group day; dtss wait 5; dtss logs 5; dtss ls --group day --columns state",
 	       "4\n5\n1 task cancelled\nbye\ncancelled\nsucceeded\n");
 	expect("dtss retry --group night; dtss wait --group night; dtss group ls",

@@ -94,7 +94,8 @@ def a_notification_respects_a_single_slot():
 
 def null_is_an_item():
     s = start()
-    tasks = {"list": 'echo null >"$DTSS_RESULT"', "each": {"for_each": "list", "run": 'echo "$DTSS_ITEM" >item'}}
+    tasks = {"list": 'echo null >"$DTSS_RESULT"',
+             "each": {"for_each": "list", "run": 'echo "$DTSS_ITEM" >item', "allow": ["literal_value"]}}
     Path("w.json").write_text(json.dumps({"tasks": tasks}))
     s.dtss("submit", "--wait", "-f", "w.json")
     same(Path("item").read_text(), "null\n")

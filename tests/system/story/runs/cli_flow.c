@@ -147,7 +147,8 @@ START_TEST(an_index_never_gets_the_result_of_another_item)
 		      "tasks:\n"
 		      "  list: cp items \"$DTSS_RESULT\"\n"
 		      "  a: {for_each: list, run: echo $DTSS_ITEM >$DTSS_RESULT}\n"
-		      "  b: {for_each: list, after: each:a, run: echo $DTSS_ITEM $(cat $DTSS_RESULTS/a) >>pairs}\n");
+		      "  b: {for_each: list, after: each:a, allow: [item_mismatch],\n"
+"      run: echo $DTSS_ITEM $(cat $DTSS_RESULTS/a) >>pairs}\n");
 	expect("{ echo old >items; dtss submit -f w --key k --wait; echo new >items\n"
 	       "for id in 1 10003; do dtss retry $id; dtss wait w-k; done; } >/dev/null 2>&1; cat pairs",
 	       "old old\n"
@@ -286,7 +287,8 @@ START_TEST(a_rehearsal_never_passes_the_result_of_another_item)
 		      "  first: seq 2 >$DTSS_RESULT\n"
 		      "  second: seq 1 2 3 >$DTSS_RESULT\n"
 		      "  a: {for_each: first, run: echo $DTSS_ITEM >$DTSS_RESULT}\n"
-		      "  b: {for_each: second, after: each:a, run: echo $DTSS_ITEM $(cat $DTSS_RESULTS/a) >>$PAIRS}\n");
+		      "  b: {for_each: second, after: each:a, allow: [item_mismatch],\n"
+"      run: echo $DTSS_ITEM $(cat $DTSS_RESULTS/a) >>$PAIRS}\n");
 	expect("mkdir d; cd d; PAIRS=$PWD/../pairs dtss rehearse -f ../w >/dev/null; echo $?; sort -u ../pairs", "0\n"
 														 "1 1\n"
 														 "3\n");

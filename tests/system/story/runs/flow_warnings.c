@@ -7,10 +7,9 @@ Suite *suite_story_flow_warnings(void);
 
 static const char *const scenarios[] = {
 	"graphs_warn_on_every_interface",        "files_warn_with_codes",
-	"tasks_warn_about_their_control_flow",   "apply_and_rerun_warn",
+	"ordinary_control_flow_causes_no_warning",   "apply_and_rerun_warn",
 	"ported_pipelines_cause_no_warning",     "documented_workflows_cause_no_warning",
 	"backfills_follow_the_history",          "retry_and_mark_warn_about_old_data",
-	"a_large_array_warns_if_it_has_results", "removed_indices_warn",
 };
 
 /* S66 */

@@ -121,44 +121,6 @@ def graphs_warn_on_every_interface():
         same([codes(response), codes(later)], [["doubtful_dependency"] * found] * 2)
 
 
-def start_mapper():
-    """The script map.sh leaves a result if its index is among its arguments. Index 100 does not end."""
-    server = Scheduler()
-    server.agent("one", "--slots", "1")
-    Path("map.sh").write_text('[ $DTSS_ARRAY_INDEX != 100 ] || exec sleep 600\n'
-                              'for i; do [ $i != $DTSS_ARRAY_INDEX ] || echo x >"$DTSS_RESULT"; done')
-    return server, ["sh", str(Path("map.sh").resolve())]
-
-
-def reduce(server, array, *options):
-    """Return the warning codes and the stderr of a dependent, which must succeed."""
-    task = server.dtss("submit", "--wait", "--after", f"any:{array}", *options, "true").strip()
-    return codes(server.call(f"/tasks/{task}")), server.dtss("logs", "--stderr", task)
-
-
-def a_large_array_warns_if_it_has_results():
-    server, mapper = start_mapper()
-    for indices, results, is_warned in ("100-10099", [], 0), ("1,5-9:2,100-10096", [], 0), ("1,5-9:2,100-10096", ["9"], 1):
-        array = server.submit(argv=mapper + results, array=indices)
-        until(lambda: server.probe(f"/tasks/{array + 101}")[1].get("state") == "running", "index 100 runs")
-        server.dtss("cancel", array)
-        same(reduce(server, array), (["doubtful_dependency"] * is_warned, ""))
-        found, errors = reduce(server, array, "--strict")
-        same((found, errors.count(f"does not get the results of array {array},")), ([], is_warned))
-    for options in [], ["--strict"]:
-        same(reduce(server, array, "--allow", "doubtful_dependency", *options), ([], ""))
-
-
-def removed_indices_warn():
-    server, mapper = start_mapper()
-    for removed, is_warned in ([], 0), ([0], 1), ([0, 1], 1):
-        array = server.submit(argv=mapper + ["0", "1"], array="0-1")
-        server.wait_state(array, "succeeded")
-        for index in removed:
-            server.dtss("rm", array + 1 + index)
-        same(reduce(server, array), (["doubtful_dependency"] * is_warned, ""))
-
-
 # ---- files ----
 
 HIDING = ["cat missing | gzip >d.gz", "a; b", "cd x; make", "echo x | jq . | b", "set -e; a | b", "a && b | c",
@@ -217,61 +179,21 @@ def outcome(task):
     return task["state"], task["reason"], codes(task)
 
 
-def tasks_warn_about_their_control_flow():
+def ordinary_control_flow_causes_no_warning():
     server = Scheduler("memory")
     server.agent("a", "--slots", "4")
-    sources = {"none": "true", "empty": ':>"$DTSS_RESULT"', "null": 'echo null >"$DTSS_RESULT"',
-               "object": 'printf \'{\\n"a": 1\\n}\' >"$DTSS_RESULT"',
-               "allowed": {"run": "false", "allow_failure": True}}
-    loops = {f"of_{name}": {"run": "true", "for_each": name} for name in sources}
-    tasks = run(server, {"tasks": {**sources, **loops, "strict": {**loops["of_none"], "strict": True},
-                                   "silent": {**loops["of_none"], "allow": ["no_result"]},
-                                   "strict_null": {**loops["of_null"], "strict": True},
-                                   "silent_null": {**loops["of_null"], "allow": ["literal_value"]}}}, status=1)
-    nothing, invalid = ("succeeded", "no_items", []), ("failed", "invalid_items", [])
-    same([outcome(tasks[name]) for name in [*loops, "strict", "silent"]],
-         [("succeeded", "no_items", ["no_result"]), nothing, ("succeeded", "succeeded", ["literal_value"]), invalid,
-          nothing, ("failed", "strict", ["no_result"]), nothing])
-    for name, stored, printed in ("of_null", True, True), ("strict_null", False, True), ("silent_null", False, False):
-        same(outcome(tasks[name]), ("succeeded", "succeeded", ["literal_value"] * stored))
-        index, = server.call(f"/tasks?array={tasks[name]['id']}")["tasks"]
-        same("wrote null" in server.request(f"/tasks/{index['id']}/log?stream=stderr").text, printed)
     listed = server.submit(array="0-0", items="null\n")
     same(codes(server.wait_state(listed, "succeeded")), [])
-    held = server.submit(hold=True)
-    loop = server.submit(after=[f"items:{held}"])
-    server.dtss("mark", held, "succeeded")
-    same(codes(server.wait_state(loop, "succeeded")), ["no_result"])
+    sources = {"object": 'printf \'{\\n"a": 1\\n}\' >"$DTSS_RESULT"', "empty": ':>"$DTSS_RESULT"'}
+    loops = {f"of_{name}": {"run": "true", "for_each": name} for name in sources}
+    tasks = run(server, {"tasks": {**sources, **loops}}, status=1)
+    same([outcome(tasks[name]) for name in loops], [("failed", "invalid_items", []), ("succeeded", "no_items", [])])
 
-    for strict in False, True:
-        array = server.submit(array="0-1", allow_failure=True, strict=strict, labels={"group": f"g{strict}"},
-                              argv=["sh", "-c", "[ $DTSS_ARRAY_INDEX = 0 ] || exec sleep 600"])
-        dependent = server.submit(after=[array])
-        server.wait_state(array + 2, "running")
-        waiter = server.spawn("wait", array)
-        server.dtss("cancel", f"{array}[1]")
-        for text in waiter.finish(int(strict))[1], server.dtss("graph", f"g{strict}"):
-            same((text, "(allowed)" in text), (text, not strict))
-        server.wait_state(dependent, "skipped" if strict else "succeeded")
-        same(codes(server.wait_state(array, "failed")), ["cancelled_index"])
+    array = server.submit(array="0-1", argv=["false"])
+    server.wait_state(array, "failed")
     marked = int(server.dtss("mark", array, "succeeded", "--reason", "by hand"))
     server.wait_state(marked, "succeeded")
     same(server.dtss("why", marked), "succeeded; marked as succeeded: by hand\n")
-    array = server.submit(array="0-9", allow_failure=True, max_failed=1, argv=["false"])
-    same(codes(server.wait_state(array, "failed")), [])
-
-    for group, command in ("good", "true"), ("bad", "false"):
-        first = server.submit(labels={"group": group}, argv=[command], hold=True)
-        variants = [{}, {"strict": True}, {"strict": True, "array": "1-2"}, {"allow": ["group_failed"], "strict": True},
-                    {"run_if": "true"}]
-        early = [server.submit(after_group=group, **more) for more in variants]
-        server.dtss("group", "close", group)
-        server.dtss("release", first)
-        server.wait_state(early[0], "succeeded")
-        late = [server.submit(after_group=group, **more) for more in variants]
-        for i, task in [*enumerate(early), *enumerate(late)]:
-            view = server.wait_state(task, "skipped" if group == "bad" and i in (1, 2) else "succeeded")
-            same(codes(view), ["group_failed"] * (group == "bad" and i < 3))
     tasks = run(server, {"tasks": {"a": "false"}, "on_failure": "true", "finally": "true"}, "--strict", status=1)
     same([outcome(tasks[name]) for name in ("on_failure", "finally")], [("succeeded", "succeeded", [])] * 2)
 
