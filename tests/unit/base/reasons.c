@@ -36,6 +36,7 @@ END_TEST
 
 /* Nothing reports these warnings any more. They keep their codes, because stored tasks have them. */
 static const uint32_t retired[] = {
+	DTSS_WARNING_LONG_WAIT,         DTSS_WARNING_QUEUE_DEFAULT, DTSS_WARNING_SIGNAL_DROPPED,
 	DTSS_WARNING_LOST_OPTIONS,      DTSS_WARNING_REJECTED_LATE, DTSS_WARNING_REPEATED_STEP,
 	DTSS_WARNING_SCHEDULE_REVERTED, DTSS_WARNING_STEP_MISMATCH,
 };
