@@ -77,6 +77,7 @@
 #define FOLLOW_EXPECT_MAX 1024            /* submitters that are remembered; the oldest gives way */
 #define LEASE_HEADER "Dtss-Lease"         /* in a submit: the lease of the job that makes it */
 #define SUBMITTER_HEADER "Dtss-Submitter" /* likewise, for a task that an agent runs */
+#define AFFINITY_HEADER "Dtss-Affinity"   /* where the submitted commands run: enum dtss_affinity, and the host */
 #define DETACH_HEADER "Dtss-Detach"       /* accept the submit although that task was cancelled */
 #define ATTEMPT_HEADER "Dtss-Attempt"     /* the attempt that wrote a log */
 #define CURSOR_START "start"              /* the cursor of the first page of a list that is merged by time */

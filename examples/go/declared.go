@@ -300,6 +300,8 @@ var specFields = [...]byte{
 	55: 'N', // no_requeue
 	56: 'N', // owner_rights
 	57: 'N', // explicit_zeros
+	58: 'N', // affinity
+	59: 'T', // affinity_host
 }
 
 // The output streams that Jobs.Output can read.

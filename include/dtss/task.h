@@ -110,6 +110,16 @@ enum dtss_explicit_zero {
 	DTSS_ZERO_GPUS = 8 /* The task has no resource "gpu". */
 };
 
+/* Where a command runs that has the field here, and no cwd, image, tags, preferences or resources. */
+enum dtss_affinity {
+	DTSS_AFFINITY_DEFAULT = 0,   /* on any worker */
+	DTSS_AFFINITY_HOST = 1,      /* on affinity_host, if an agent there can run it */
+	DTSS_AFFINITY_DIRECTORY = 2, /* Likewise, but it is refused or fails if it cannot run in that directory. */
+	DTSS_AFFINITY_ANYWHERE =
+		3 /* on any worker. Any command gets DTSS_ANYWHERE_VARIABLE, for its own submissions. */
+};
+#define DTSS_ANYWHERE_VARIABLE "DTSS_ANYWHERE"
+
 /* When the agent pulls the image of a container task. */
 enum dtss_pull {
 	DTSS_PULL_MISSING = 0, /* only if the container engine does not have the image */
@@ -256,6 +266,9 @@ struct dtss_task_spec {
 	uint64_t owner_rights;
 	/* The settings whose 0 is a request, which no default of the queue replaces: a set of enum dtss_explicit_zero. */
 	uint64_t explicit_zeros;
+	/* The scheduler stores these two as a tag, cwd, preference or variable. An idempotency key does not compare them. */
+	uint64_t affinity;         /* enum dtss_affinity */
+	const char *affinity_host; /* the host name of the submitter's machine; NULL: unknown */
 };
 
 /* The newest release that has added a field to a task. */

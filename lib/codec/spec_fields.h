@@ -110,7 +110,9 @@
 	X(shared_env, PAIRS, shared_env_count, 54, 6, IGNORED, NEEDED, OWNER, DTSS_ENV_MAX, HTTP_ONLY) \
 	X(no_requeue, NUMBER, _, 55, 6, COMPARED, NEEDED, PUBLIC, 1, SQL(no_requeue, BOOLEAN)) \
 	X(owner_rights, NUMBER, _, 56, 10, COMPARED, OPTIONAL, PUBLIC, 1, NO_SQL) \
-	X(explicit_zeros, NUMBER, _, 57, 10, IGNORED, OPTIONAL, PUBLIC, 15, C_ONLY)
+	X(explicit_zeros, NUMBER, _, 57, 10, IGNORED, OPTIONAL, PUBLIC, 15, C_ONLY) \
+	X(affinity, NUMBER, _, 58, 10, IGNORED, OPTIONAL, PUBLIC, 3, C_ONLY) \
+	X(affinity_host, TEXT, _, 59, 10, IGNORED, OPTIONAL, PUBLIC, DTSS_NAME_LEN_MAX, C_ONLY)
 /* clang-format on */
 
 #define SPEC_SKIP(...)

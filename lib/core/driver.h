@@ -222,6 +222,8 @@ const char *worker_reason_name(char buf[WORKER_REASON_BYTES], const char *worker
 int worker_tagged(const struct dtss_sched *s, const char *name, const char *tag);
 /* Returns the best enum dtss_worker_status among the workers that have this name or its DTSS_TAG_ON, or 0 if there is none. */
 uint32_t worker_status_on(const struct dtss_sched *s, const char *name);
+/* Returns 1 if a worker with this tag can run the command, and currently accepts tasks. */
+int affinity_is_available(const struct dtss_sched *s, const char *tag, const struct dtss_task_spec *spec);
 /* 1 and an attempt of that incarnation whose start was not reported, or 0. */
 int worker_unstarted(const struct dtss_sched *s, const char *name, uint64_t incarnation, struct dtss_held *ret_held);
 /* Returns 1 if this heartbeat takes the name of an online agent, and does not show that the agent is dead. */

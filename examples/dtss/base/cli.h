@@ -53,6 +53,8 @@ struct cli {
 		*headers[3]; /* for a body of JSON, for NDJSON, for bytes; with only_cell, its header comes first */
 	int terminal;        /* stdout is one */
 	int colour;
+	char affinity[sizeof "Dtss-Affinity: directory " + DTSS_NAME_LEN_MAX]; /* that header; empty: none */
+	char relative_path[64]; /* the argument for which the header requires the directory, for messages */
 	int advisory; /* 1: The requests only serve a hint, so a missing cell does not make the command fail. */
 	/* options */
 	json_t *task;           /* of run, submit and schedule: what they say of it */
@@ -101,6 +103,7 @@ struct cli {
 	int no_input;
 	int keep; /* of step: what the command prints */
 	int no_env;
+	int anywhere;
 	int dot;
 	int skipped; /* of runs */
 	int stale;   /* of runs and rerun */

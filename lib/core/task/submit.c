@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "codec/array_labels.h"
 #include "codec/indices.h"
+#include "codec/affinity.h"
 #include "codec/record.h"
 #include "codec/spec.h"
 #include "codec/task/rejection.h"
@@ -10,6 +11,7 @@
 #include "core/flow/flow.h"
 #include "core/limit/caps.h"
 #include "core/task/delay.h"
+#include "core/task/affinity.h"
 #include "core/task/unique.h"
 
 /*
@@ -360,7 +362,7 @@ static void delay_resolve(struct dtss_time now, struct dtss_task_spec *spec)
 	spec->delay_ms = 0;
 }
 
-/* S2: the stored task gets a start time, its queue's defaults and a tag for files. Its key stands for what was submitted. */
+/* S2: the stored task gets a start time, its queue's defaults, and tags for its files and host. Its key stands for what was submitted. */
 static int prepare_asked_hash(struct dtss_sched *s, const struct dtss_task_spec *spec, uint64_t *hash)
 {
 	size_t len = 0;
@@ -388,13 +390,23 @@ static int task_prepare_filled(struct dtss_sched *s, const struct dtss_task_spec
 {
 	struct caps_room room;
 	const char *tags[DTSS_TASK_TAGS_MAX];
+	struct affinity_room affinity = { 0 };
 	struct dtss_task_spec filled = *spec;
-	int error = key_of(s, spec) ? 0 : caps_check(s, spec, 0);
+	int error = key_of(s, spec) ? 0 : caps_check(s, spec, 0), is_changed;
 
-	if (!error && caps_fill(s, &filled, &room) + inputs_require_files(s, &filled, tags) > 0 &&
-	    !(spec->flags & DTSS_SPEC_UNIQUE))
+	if (error)
+		return error;
+	is_changed = caps_fill(s, &filled, &room) + inputs_require_files(s, &filled, tags) > 0;
+	if (spec_has_affinity(spec)) {
+		error = affinity_resolve(s, spec, &filled, &affinity);
+		is_changed = 1;
+	}
+	if (!error && is_changed && !(spec->flags & DTSS_SPEC_UNIQUE))
 		error = prepare_asked_hash(s, spec, &how->hash);
-	return error ? error : task_prepare(s, &filled, how, ret_task, ret_known);
+	if (!error)
+		error = task_prepare(s, &filled, how, ret_task, ret_known);
+	affinity_release(s, &affinity);
+	return error;
 }
 
 /* The next one: what it waits for among the others has ids by now. */
@@ -426,7 +438,7 @@ static int submit_prepare(struct dtss_sched *s, struct dtss_time now, struct sub
 	how->replaces = !error && in->specs[i].debounce && debounce_replaces(s, now, &in->specs[i]);
 	how->waits = (delay_ms || in->specs[i].debounce) && sched_since(s, RULES_0_4);
 	if (!error)
-		error = s->limits.policies || in->specs[i].after_count ?
+		error = s->limits.policies || in->specs[i].after_count || spec_has_affinity(&in->specs[i]) ?
 				task_prepare_filled(s, &in->specs[i], how, ret_task, ret_known) :
 				task_prepare(s, &in->specs[i], how, ret_task, ret_known);
 	if (!error && how->waits)

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdio.h>
+#include "codec/affinity.h"
 #include "codec/request.h"
 #include "node/client/linked.h"
 
@@ -45,18 +46,21 @@ int node_linked_adapt(struct dtss_node *n, struct node_request *r)
 	uint8_t *frame;
 	size_t len;
 
-	if (!r->link.has_submitter || n->linked->release >= REQUEST_SUBMITTER_RELEASE)
+	if ((!r->link.has_submitter && !r->link.has_affinity) || n->linked->release >= REQUEST_SUBMITTER_RELEASE)
 		return 0;
 	if (request_decode(r->link.frame, r->link.frame_len, &n->mem, &request) != 0)
 		return DTSS_E_NOMEM;
-	request->reserved = request->submitter.task.v != 0 ? REQUEST_FOLLOW_UP : 0;
+	if (r->link.has_submitter)
+		request->reserved = request->submitter.task.v != 0 ? REQUEST_FOLLOW_UP : 0;
+	for (size_t i = 0; r->link.has_affinity && i < request->u.submit.count; i++)
+		spec_drop_affinity((struct dtss_task_spec *)&request->u.submit.specs[i]); /* The copy is ours. */
 	request->submitter = (struct dtss_submitter){ 0 };
 	len = request_encode_forwarded(request, request_origin(request), NULL, 0);
 	frame = keep_take(&r->keep, len);
 	if (frame != NULL) {
 		r->link.frame = frame;
 		r->link.frame_len = request_encode_forwarded(request, request_origin(request), frame, len);
-		r->link.has_submitter = 0;
+		r->link.has_submitter = r->link.has_affinity = 0;
 	}
 	r->keep.failed = 0; /* The next round tries again. */
 	request_free(request, &n->mem);

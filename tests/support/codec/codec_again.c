@@ -241,6 +241,15 @@ static size_t encode_spec_explicit_zeros(void *buf, size_t cap)
 	return dtss_spec_encode(&spec, buf, cap);
 }
 
+static size_t encode_spec_affinity(void *buf, size_t cap)
+{
+	const struct dtss_task_spec spec = { .size = sizeof spec,
+					     .affinity = DTSS_AFFINITY_HOST,
+					     .affinity_host = "desk" };
+
+	return dtss_spec_encode(&spec, buf, cap);
+}
+
 static size_t encode_spec_listed_items(void *buf, size_t cap)
 {
 	const struct dtss_task_spec spec = { .size = sizeof spec, .array = "0-1", .items = "a\nb\n" };
@@ -794,6 +803,7 @@ const struct codec_sample codec_samples[] = {
 	{ "spec_strict", encode_spec_strict, again_spec },
 	{ "spec_shared", encode_spec_shared, again_spec },
 	{ "spec_explicit_zeros", encode_spec_explicit_zeros, again_spec },
+	{ "spec_affinity", encode_spec_affinity, again_spec },
 	{ "spec_owner_rights", encode_spec_owner_rights, again_spec },
 	{ "spec_listed_items", encode_spec_listed_items, again_spec },
 	{ "spec_items", encode_spec_items, again_spec },

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "base/hash.h"
+#include "codec/affinity.h"
 #include "codec/spec.h"
 #include "node/ops/ops.h"
 
@@ -109,6 +110,7 @@ static uint64_t start_version(struct keep *k, const struct dtss_task_spec *specs
 		spec.after_group = NULL;
 		spec.label_count = spec.shared_env_count = 0;
 		spec.here_env = 0;
+		spec_drop_affinity(&spec);
 		spec.on_failure = 0;
 		len = dtss_spec_encode(&spec, bytes, DTSS_SPEC_SMALL_MAX);
 		if (spec_is_large(len)) {

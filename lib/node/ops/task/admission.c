@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "codec/cut.h"
+#include "codec/affinity.h"
 #include "codec/task/rejection.h"
 #include "node/ops/task/attempt_rights.h"
 
@@ -170,6 +171,8 @@ int node_admit_refuse_newer(struct dtss_node *n, struct dtss_time now, struct no
 		const int is_valid = size_import(&spec, sizeof spec, (const char *)specs + i * specs->size) == 0 &&
 				     dtss_spec_check(&spec, NULL) == 0;
 
+		if (r->answer.type == DTSS_REQUEST_SUBMIT)
+			spec_drop_affinity(&spec); /* It is not stored. */
 		if (is_valid && node_gate_refuse(n, now, r, spec_release(&spec), "tasks"))
 			return 1;
 	}
