@@ -269,6 +269,8 @@ struct dtss_task_spec {
 	/* The scheduler stores these two as a tag, cwd, preference or variable. An idempotency key does not compare them. */
 	uint64_t affinity;         /* enum dtss_affinity */
 	const char *affinity_host; /* the host name of the submitter's machine; NULL: unknown */
+	/* 1: argv is "sh", "-c" and a script, which fails at its first failure, also in a pipe. An older agent runs it as it is. */
+	uint64_t checked_shell;
 };
 
 /* The newest release that has added a field to a task. */

@@ -599,6 +599,7 @@ static const struct json_field task_fields[] = {
 	PLAIN(owner_rights, kind_truth, 0, 0,
 	      "The task's token has all rights of the admin or operator who owns it, not only those of a submitter",
 	      OPTION("owner-rights", NULL, "give the task's token your rights as an admin or operator")),
+	CALLED(checked_shell, kind_truth, 0, "The script of sh -c fails at its first failure, also in a pipe"),
 	{ .name = "unique",
 	  .kind = &kind_truth,
 	  JSON_AT(struct dtss_task_spec, flags),

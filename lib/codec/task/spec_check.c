@@ -116,6 +116,12 @@ static int spec_check_strings(const struct dtss_task_spec *spec, struct dtss_pro
 	return DTSS_OK;
 }
 
+static int spec_is_script(const struct dtss_task_spec *spec)
+{
+	return spec->argc == 3 && (strcmp(spec->argv[0], "/bin/sh") == 0 || strcmp(spec->argv[0], "sh") == 0) &&
+	       strcmp(spec->argv[1], "-c") == 0;
+}
+
 static int spec_check_argv(const struct dtss_task_spec *spec, struct dtss_problem *ret)
 {
 	int error = DTSS_OK;
@@ -125,6 +131,8 @@ static int spec_check_argv(const struct dtss_task_spec *spec, struct dtss_proble
 		error = spec_check_long(ret, "argv", i, spec->argv[i]);
 	if (error == DTSS_OK && spec->argc > 0 && spec->argv[0][0] == '\0')
 		error = problem_say(ret, DTSS_E_INVALID, "argv", "a non-empty program name as the first element", 0);
+	if (error == DTSS_OK && spec->checked_shell && !spec_is_script(spec))
+		error = problem_say(ret, DTSS_E_INVALID, "checked_shell", "an argv of sh, -c and a script", 0);
 	return error;
 }
 

@@ -18,6 +18,7 @@ static void check_rewrite(struct dtss_task_spec *spec, uint64_t flow, const char
 		argv[2] = spec->run_if ? spec->run_if : spec->run_unless;
 		spec->argv = argv;
 		spec->argc = 3;
+		spec->checked_shell = 0;
 		spec->entrypoint = spec->image ? "" : NULL;
 		spec->input = spec->input_min = spec->check_every_ms = spec->give_up_ms = 0;
 		*(spec->run_if ? &spec->run_if : &spec->run_unless) = "-"; /* The worker sees that it runs a check. */
