@@ -302,6 +302,7 @@ var specFields = [...]byte{
 	57: 'N', // explicit_zeros
 	58: 'N', // affinity
 	59: 'T', // affinity_host
+	60: 'N', // checked_shell
 }
 
 // The output streams that Jobs.Output can read.

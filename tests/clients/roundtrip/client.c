@@ -73,7 +73,8 @@ SHAPE(spec, 1, S(name), S(queue), S(key), A(payload, payload_len, byte), A(argv,
 	A(prefer_tags, prefer_tag_count, text), A(avoid_tags, avoid_tag_count, text), A(headers, header_count, pair),
 	S(run_if), S(run_unless), N(allow_failure), N(check_every_ms), N(give_up_ms), S(after_run),
 	N(after_run_same_time), N(after_run_offset_ms), S(uploads), A(artifacts, artifact_count, text),
-	N(strict), N(allow), S(items), A(shared_env, shared_env_count, pair), N(no_requeue), N(owner_rights));
+	N(strict), N(allow), S(items), A(shared_env, shared_env_count, pair), N(no_requeue), N(owner_rights),
+	N(checked_shell));
 #undef T
 #define T struct dtss_schedule
 SHAPE(schedule, 1, S(name), S(when), S(signal), S(zone), S(except), N(rules), N(missed), N(overlap), N(missed_max),

@@ -203,6 +203,7 @@ TASK = {
     "no_requeue": Field(yes),
     "owner_rights": Field(yes),
     "shared_env": Field(mapping(text(80, prefix="e"), text(300, TEXT, 0), 40)),
+    "checked_shell": Field(yes),
     "one_output": Field(yes),
     "here": Field(text(1000, prefix="/")),
     "here_boot": Field(number(1, 2 ** 53)),
@@ -241,7 +242,7 @@ WORKFLOW = {  # The scheduler keeps these beside a schedule's tasks, and only HT
     "commit": Field(text(255)),
 }
 # Only dtss(1) is meant to set these.
-CALLED = {"here", "here_boot", "here_host", "here_env", "input", "input_min", "shared_env"}
+CALLED = {"here", "here_boot", "here_host", "here_env", "input", "input_min", "shared_env", "checked_shell"}
 SET_BY_SCHEDULER = {"owner", "array_of"}
 
 NEEDS = {"entrypoint": "image", "pull": "image", "network": "image", "volumes": "image", "notify_on": "notify_run",
@@ -249,7 +250,7 @@ NEEDS = {"entrypoint": "image", "pull": "image", "network": "image", "volumes": 
          "debounce_ms": "debounce", "debounce_max_ms": "debounce", "after_when": "after", "on_failure": "after_group",
          "singleton": "name", "unique": "key", "run_if": "argv", "run_unless": "argv", "check_every_ms": "argv",
          "give_up_ms": "check_every_ms", "after_run_same_time": "after_run", "after_run_offset_ms": "after_run",
-         "uploads": "argv", "artifacts": "argv", "items": "array"}
+         "uploads": "argv", "artifacts": "argv", "items": "array", "checked_shell": "argv"}
 EXCLUDES = {"delay_ms": {"not_before"}, "debounce": {"array", "on_failure", "after", "after_group", "awaits"},
             "unique": {"debounce"}, "after_run": {"debounce", "on_failure"}, "cwd": {"uploads", "artifacts"},
             # Another task may have a lower limit for the key, and a long wait makes a schedule skip its runs.
@@ -278,6 +279,7 @@ def is_valid(task):
             and bool(task.keys() & {"argv", "image"} or "payload" in task and "secrets" not in task)
             and ("after_run" not in task or task.get("queue", "default") in ("default", "q" * 255))  # the same cell
             and ("after_run_same_time" not in task or "DTSS_SLOT_LOCAL" in task.get("env", {}))
+            and ("checked_shell" not in task or task["argv"][:-1] == ["/bin/sh", "-c"])
             and ("argv" in task or task.get("entrypoint") != ""))
 
 
@@ -306,6 +308,8 @@ def prune(r, task):
         del task[lacking[0]]
     if "strict" in task and "argv" in task:  # dtss(1) refuses a program name that looks like a shell command.
         task["argv"] = [task["argv"][0].translate(str.maketrans(" &;", "___")), *task["argv"][1:]]
+    if "checked_shell" in task:
+        task["argv"] = ["/bin/sh", "-c", task["argv"][-1]]
     if "after_run_same_time" in task:
         task["env"] = {**task.get("env", {}), "DTSS_SLOT_LOCAL": "2096-01-05T03:00:00+01:00"}
     return task

@@ -461,6 +461,8 @@ static void submit_control_flow(struct described *d, struct http_reply *reply, s
 	described_call(d, reply, run, "POST", TASKS,
 		       "{\"argv\":[\"a\"],\"array\":\"0\",\"items\":\"a\",\"hold\":true,"
 		       "\"shared_env\":{\"A\":\"1\"},\"no_requeue\":true,\"owner_rights\":true}");
+	described_call(d, reply, run, "POST", TASKS,
+		       "{\"argv\":[\"sh\",\"-c\",\"a\"],\"checked_shell\":true,\"hold\":true}");
 }
 
 /* The tasks are held, so they need no worker. $ in a path stands for the ID of the run's first task. */
@@ -714,7 +716,7 @@ START_TEST(what_is_described_is_what_comes)
 	static const char *const of_flow[] = {
 		"run_if",    "run_unless",          "allow_failure",       "check_every_ms", "give_up_ms",
 		"after_run", "after_run_same_time", "after_run_offset_ms", "uploads",        "artifacts",
-		"items",     "shared_env",          "no_requeue",          "owner_rights"
+		"items",     "shared_env",          "no_requeue",          "owner_rights",   "checked_shell"
 	};
 	json_t *sample = sample_of(&json_task);
 	char path[64], *all;
