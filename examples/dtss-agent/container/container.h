@@ -49,7 +49,7 @@ struct container {
 	struct engine_request request; /* for the image */
 	struct pull *pull;
 	json_t *image;
-	char **argv; /* borrows from image and spec */
+	char **argv; /* borrows from image, spec and task.spawn */
 	struct volumes volumes;
 	enum container_lookup lookup;
 	struct image_user user;

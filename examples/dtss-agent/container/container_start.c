@@ -192,7 +192,7 @@ static void start_with_image(struct container *c, uint64_t now_ns)
 	free(c->argv);
 	json_decref(c->image);
 	c->image = engine_request_json(&c->request);
-	c->argv = image_command(c->image, c->spec);
+	c->argv = image_command(c->image, c->spec, c->task.spawn->argv);
 	c->digest = image_digest(c->image, c->spec->image);
 	id = json_string_value(json_object_get(c->image, "Id"));
 	if (why)

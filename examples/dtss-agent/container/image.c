@@ -69,11 +69,21 @@ static size_t append_words(char **argv, size_t count, const json_t *words)
 	return count;
 }
 
-char **image_command(const json_t *image, const struct dtss_task_spec *spec)
+static size_t count_words(char *const *words)
 {
+	size_t count = 0;
+
+	while (words[count])
+		count++;
+	return count;
+}
+
+char **image_command(const json_t *image, const struct dtss_task_spec *spec, char *const *words)
+{
+	const size_t argc = count_words(words);
 	const json_t *config = json_object_get(image, "Config");
 	const json_t *entrypoint = json_object_get(config, "Entrypoint"), *command = json_object_get(config, "Cmd");
-	char **argv = calloc(json_array_size(entrypoint) + json_array_size(command) + spec->argc + 2, sizeof *argv);
+	char **argv = calloc(json_array_size(entrypoint) + json_array_size(command) + argc + 2, sizeof *argv);
 	size_t count;
 
 	if (!argv)
@@ -82,10 +92,10 @@ char **image_command(const json_t *image, const struct dtss_task_spec *spec)
 	count = spec->entrypoint ? 1 : append_words(argv, 0, entrypoint);
 	if (count == 1 && !argv[0][0])
 		count = 0; /* ENTRYPOINT [""] clears the entrypoint of the base image. */
-	if (spec->argc == 0 && !spec->entrypoint)
+	if (argc == 0 && !spec->entrypoint)
 		count = append_words(argv, count, command);
-	for (size_t i = 0; i < spec->argc; i++)
-		argv[count++] = (char *)spec->argv[i];
+	for (size_t i = 0; i < argc; i++)
+		argv[count++] = words[i];
 	argv[count] = NULL;
 	return argv;
 }

@@ -10,6 +10,7 @@
 #include "common/limits.h"
 #include "common/packed.h"
 #include "common/shared_env.h"
+#include "common/shell/checked.h"
 #include "common/utf8.h"
 #include "dtss-agent/base/limits.h"
 
@@ -279,12 +280,9 @@ int spawn_prepare(struct spawn *spawn, const struct dtss_agent_start *start, con
 		snprintf(detail, DTSS_DETAIL_LEN_MAX + 1, "the task has no command to run");
 		return EINVAL;
 	}
-	spawn->argv = calloc(spec->argc + 1, sizeof *spawn->argv);
+	spawn->argv = checked_shell_argv(spec);
 	if (!spawn->argv)
 		return ENOMEM;
-	for (size_t i = 0; i < spec->argc; i++)
-		if (!(spawn->argv[i] = strdup(spec->argv[i])))
-			return ENOMEM;
 	spawn->umask = SPAWN_UMASK;
 	spawn->is_shared = spec->shared_env_count > 0;
 	if (spawn->is_shared && !(caller = env_of_shared(spec)))

@@ -10,6 +10,7 @@
 #include "dtss/client/cells.h"
 #include "dtss/client/identity.h"
 #include "dtss/client/members.h"
+#include "dtss/client/old_shell.h"
 #include "dtss/client/prefetch.h"
 #include "dtss/client/probe.h"
 #include "dtss/client/too_old.h"
@@ -106,8 +107,8 @@ void again_announce(const struct cli *cli, const struct call *call, const char *
 		    again_reason(reason));
 }
 
-static int try_members(const struct cli *cli, struct call *call, const char *method, const char *path,
-		       enum call_type type, const char *body)
+static int try_each_member(const struct cli *cli, struct call *call, const char *method, const char *path,
+			   enum call_type type, const char *body)
 {
 	static int has_told;
 	int served, untried, skipped;
@@ -134,6 +135,18 @@ static int try_members(const struct cli *cli, struct call *call, const char *met
 		members_confirm();
 	too_old_explain(cli, call->status, call->json);
 	return 0;
+}
+
+static int try_members(const struct cli *cli, struct call *call, const char *method, const char *path,
+		       enum call_type type, const char *body)
+{
+	int rc = try_each_member(cli, call, method, path, type, body);
+	char *older_body = rc == 0 ? old_shell_body(call, body) : NULL;
+
+	if (older_body)
+		rc = try_each_member(cli, call, method, path, type, older_body);
+	free(older_body);
+	return rc;
 }
 
 /*

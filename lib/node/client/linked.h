@@ -93,6 +93,11 @@ int node_linked_encode(struct node_request *r, const struct dtss_request *reques
 void node_linked_push(struct dtss_node *n, struct node_request *r);
 void node_linked_watch(struct dtss_node *n, struct dtss_time now);
 /* linked_release.c */
+/*
+ * Returns the tasks that a checked request submits or schedules. The count is 0 if there are none, or if the program's structures
+ * are too short to have the newest fields.
+ */
+const struct dtss_task_spec *node_linked_tasks(const struct dtss_request *request, size_t *ret_count);
 /* Writes the message for a scheduler of that release. what is "client", "request" or "worker". */
 void node_linked_too_old(const struct node_linked *l, uint32_t release, const char *what, char *text, size_t cap);
 /* Adds that message to the response of an older scheduler that could not decode the request. */

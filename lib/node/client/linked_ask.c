@@ -79,15 +79,13 @@ static void linked_unreachable(struct dtss_node *n, struct node_request *r, int 
 	node_answer(n, r, result, 0);
 }
 
-/* The request has passed its check. A program's specifications may be too short to have the fields. */
-static int linked_has_affinity(const struct dtss_request *request)
+static int linked_has_implied_fields(const struct dtss_request *request)
 {
-	const struct dtss_task_spec *specs = request->u.submit.specs;
+	size_t count;
+	const struct dtss_task_spec *specs = node_linked_tasks(request, &count);
 
-	if (request->type != DTSS_REQUEST_SUBMIT || specs == NULL || specs->size != sizeof *specs)
-		return 0;
-	for (size_t i = 0; i < request->u.submit.count; i++)
-		if (spec_has_affinity(&specs[i]))
+	for (size_t i = 0; i < count; i++)
+		if (spec_has_affinity(&specs[i]) || specs[i].checked_shell != 0)
 			return 1;
 	return 0;
 }
@@ -96,7 +94,7 @@ int node_linked_encode(struct node_request *r, const struct dtss_request *reques
 		       uint8_t *room, size_t cap)
 {
 	r->link.has_submitter = request_has_submitter(request);
-	r->link.has_affinity = linked_has_affinity(request);
+	r->link.has_implied_fields = linked_has_implied_fields(request);
 	r->link.frame_len = request_encode_forwarded(request, origin, room, cap);
 	if (r->link.frame_len > DTSS_LINK_FRAME_MAX)
 		return DTSS_E_TOO_BIG;

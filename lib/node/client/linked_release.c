@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include "codec/affinity.h"
 #include "codec/request.h"
+#include "codec/schedule_record.h"
 #include "node/client/linked.h"
 
 /*
@@ -40,27 +41,55 @@ void node_linked_explain_version(const struct node_linked *l, struct node_reques
 	problem->expected = copy != NULL ? copy : "";
 }
 
+const struct dtss_task_spec *node_linked_tasks(const struct dtss_request *request, size_t *ret_count)
+{
+	const struct dtss_schedule *def = NULL;
+	const struct dtss_task_spec *specs = NULL;
+
+	*ret_count = 0;
+	if (request->type == DTSS_REQUEST_SCHEDULE && request->u.schedule->size == sizeof *request->u.schedule)
+		def = request->u.schedule->schedule;
+	if (request->type == DTSS_REQUEST_SUBMIT)
+		specs = request->u.submit.specs;
+	else if (def != NULL && def->size == sizeof *def)
+		specs = def->task;
+	if (specs != NULL && specs->size == sizeof *specs)
+		*ret_count = def != NULL ? plan_task_count(def) : request->u.submit.count;
+	return specs;
+}
+
+/* The request is the caller's own copy. */
+static void linked_drop_implied_fields(struct dtss_request *request)
+{
+	size_t count;
+	struct dtss_task_spec *specs = (struct dtss_task_spec *)node_linked_tasks(request, &count);
+
+	for (size_t i = 0; i < count; i++) {
+		spec_drop_affinity(&specs[i]);
+		specs[i].checked_shell = 0;
+	}
+}
+
 int node_linked_adapt(struct dtss_node *n, struct node_request *r)
 {
 	struct dtss_request *request;
 	uint8_t *frame;
 	size_t len;
 
-	if ((!r->link.has_submitter && !r->link.has_affinity) || n->linked->release >= REQUEST_SUBMITTER_RELEASE)
+	if ((!r->link.has_submitter && !r->link.has_implied_fields) || n->linked->release >= REQUEST_SUBMITTER_RELEASE)
 		return 0;
 	if (request_decode(r->link.frame, r->link.frame_len, &n->mem, &request) != 0)
 		return DTSS_E_NOMEM;
 	if (r->link.has_submitter)
 		request->reserved = request->submitter.task.v != 0 ? REQUEST_FOLLOW_UP : 0;
-	for (size_t i = 0; r->link.has_affinity && i < request->u.submit.count; i++)
-		spec_drop_affinity((struct dtss_task_spec *)&request->u.submit.specs[i]); /* The copy is ours. */
+	linked_drop_implied_fields(request);
 	request->submitter = (struct dtss_submitter){ 0 };
 	len = request_encode_forwarded(request, request_origin(request), NULL, 0);
 	frame = keep_take(&r->keep, len);
 	if (frame != NULL) {
 		r->link.frame = frame;
 		r->link.frame_len = request_encode_forwarded(request, request_origin(request), frame, len);
-		r->link.has_submitter = r->link.has_affinity = 0;
+		r->link.has_submitter = r->link.has_implied_fields = 0;
 	}
 	r->keep.failed = 0; /* The next round tries again. */
 	request_free(request, &n->mem);

@@ -198,7 +198,7 @@ struct node_request {
 		uint64_t queued_ns;
 		uint32_t sent;                /* 1: it may have been executed; 2: it was sent again. */
 		int has_submitter;            /* 1: the frame has that field, which an older scheduler rejects. */
-		int has_affinity;             /* 1: likewise, for the affinity of a task. */
+		int has_implied_fields;       /* 1: likewise, for the affinity or checked_shell of a task. */
 		struct answer_held *response; /* owns the memory that answer points to */
 	} link;
 	struct {                              /* Routing between cells: cells/call.h */

@@ -110,6 +110,7 @@ static uint64_t start_version(struct keep *k, const struct dtss_task_spec *specs
 		spec.after_group = NULL;
 		spec.label_count = spec.shared_env_count = 0;
 		spec.here_env = 0;
+		spec.checked_shell = 0; /* An upgrade does not make a new version of the same file. */
 		spec_drop_affinity(&spec);
 		spec.on_failure = 0;
 		len = dtss_spec_encode(&spec, bytes, DTSS_SPEC_SMALL_MAX);
