@@ -121,7 +121,7 @@ const struct option_group help_task_groups[] = {
 	{ "Catch-up and overlap", "missed missed-max missed-within overlap max-active-runs" },
 	{ "Tasks from a file", "file lines set" },
 	{ "Identification", "key unique queue group label header owner" },
-	{ "Process environment", "shared cwd env secret no-env user owner-rights no-input output-max" },
+	{ "Process environment", "shared anywhere cwd env secret no-env user owner-rights no-input output-max" },
 	{ "Files", "upload artifact force" },
 	{ "Container", "image entrypoint pull network volume" },
 	{ "Placement and resources", "on on-each tag prefer-tag avoid-tag gpus resource priority" },

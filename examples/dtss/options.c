@@ -245,6 +245,8 @@ static const struct option_def options[] = {
 	{ "on-each", "TAG", "submit one task for each online worker that has this tag", TEXT(on),
 	  .commands = "submit" },
 	{ "no-input", NULL, "do not forward standard input to the command (-n)", FLAG(no_input), .commands = "run" },
+	{ "anywhere", NULL, "let any worker run it, without your directory if need be (default: $DTSS_ANYWHERE)",
+	  FLAG(anywhere), .commands = "run submit schedule.add schedule.edit" },
 	{ "no-env", NULL,
 	  "do not pass your environment to the task (default: pass it if the task runs on this machine)", FLAG(no_env),
 	  .commands = "run submit" },

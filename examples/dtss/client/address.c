@@ -34,6 +34,12 @@ static struct curl_slist *append_submitter(const struct cli *cli, struct curl_sl
 	return curl_slist_append(headers, line);
 }
 
+void address_add_affinity(struct cli *cli)
+{
+	for (size_t i = 0; cli->affinity[0] && i < LENGTH(cli->headers); i++)
+		cli->headers[i] = curl_slist_append(cli->headers[i], cli->affinity);
+}
+
 static void address_headers(struct cli *cli)
 {
 	static const char *const types[] = { "Content-Type: application/json", "Content-Type: application/x-ndjson",
@@ -51,6 +57,7 @@ static void address_headers(struct cli *cli)
 		if (cli->token.text[0])
 			cli->headers[i] = curl_slist_append(cli->headers[i], line);
 	}
+	address_add_affinity(cli);
 }
 
 /* The token of the user's own scheduler is sent only to that scheduler, and only while it runs, because another program may

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include "dtss/client/address.h"
 #include "dtss/client/call.h"
 
 #include <fnmatch.h>
@@ -527,6 +528,8 @@ void call_tell(const struct cli *cli, const struct call *call)
 	else if (call->status == 0)
 		say("cannot reach the scheduler at %s (%s); start dtssd there, or change --url or DTSS_URL", cli->url,
 		    call->error);
+	else if (cli->relative_path[0] && strstr(task_text(call->json, "field"), "affinity"))
+		say(AFFINITY_PATH_REFUSAL, cli->relative_path);
 	else if (call->status == 401)
 		tell_unauthorized(cli, call, error);
 	else if (error[0])

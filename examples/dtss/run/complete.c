@@ -5,6 +5,7 @@
 #include "dtss/files/files.h"
 #include "dtss/run/each.h"
 #include "dtss/run/mistakes.h"
+#include "dtss/spec/affinity.h"
 #include "dtss/spec/needs.h"
 
 static int task_give_key(json_t *task)
@@ -38,6 +39,7 @@ int task_complete(struct cli *cli, char **ret_body)
 	    (task_take_command(cli, cli->operands, cli->operand_count) != 0 || each_complete(cli->task) != 0))
 		return -1;
 	if (mistakes_check_programs(cli->task, cli->task, 0) != 0 ||
+	    (!cli->dry_run && affinity_request(cli, cli->task) != 0) ||
 	    uploads_resolve(cli, cli->task, NULL, cli->dry_run ? UPLOADS_CHECK : UPLOADS_SEND) != 0)
 		return -1;
 	if (task_give_key(cli->task) == 0)

@@ -9,9 +9,9 @@
 #include "common/json/json_schedule.h"
 #include "common/os/libc.h"
 #include "dtss/files/files.h"
-#include "dtss/output/warn.h"
 #include "dtss/schedule/schedules.h"
 #include "dtss/spec/caller.h"
+#include "dtss/spec/shared.h"
 #include "dtss/view/view.h"
 #include "dtss/workflow/workflow.h"
 
@@ -54,17 +54,6 @@ static json_t *chosen_directory(const json_t *definition, const json_t *task)
 	return json_object_get(task, "here_env") ? NULL : json_object_get(task, "here");
 }
 
-static int warn_moved(const struct cli *cli, const json_t *old, const char *here)
-{
-	const int has_new_policy = json_object_get(cli->task, "strict") || json_object_get(cli->task, "allow");
-
-	return warn_request(
-		has_new_policy ? cli->task : old, DTSS_WARNING_REPLACED_LIST,
-		"the schedule now runs in the current directory instead of %s, so relative paths refer to other files; "
-		"to keep the directory, repeat the edit with --cwd '%s'",
-		here, here);
-}
-
 static int keep(struct cli *cli, const json_t *definition, const json_t *old)
 {
 	json_t *chosen = chosen_directory(definition, old);
@@ -75,10 +64,6 @@ static int keep(struct cli *cli, const json_t *definition, const json_t *old)
 	free(current);
 	if (chosen)
 		return json_object_set(cli->task, "cwd", chosen);
-	if (!cli->file && here[0] && !is_current && warn_moved(cli, old, here) != 0)
-		return -1;
-	if (!cli->file) /* Deploy scripts rely on this, to run the ./program of the new directory. */
-		return schedule_place(cli);
 	if (here[0] && !is_current)
 		say("keeping the schedule's working directory %s; add --cwd DIR to change it", here);
 	for (size_t i = 0; i < PLACE_MEMBERS; i++)
@@ -95,11 +80,10 @@ int schedule_directory_choose(struct cli *cli, const json_t *definition)
 
 	if (json_object_get(cli->unset, "cwd"))
 		return 0;
-	if (!old || json_object_get(cli->task, "cwd") || json_object_get(cli->task, "shared") ||
-	    json_task_has_image(cli->task) || task_has_files(cli->task))
+	if (!old || json_object_get(cli->task, "cwd") || json_task_has_image(cli->task))
 		rc = schedule_place(cli);
-	else
-		rc = keep(cli, definition, old);
+	else if ((rc = keep(cli, definition, old)) == 0 && !cli->file && json_object_get(cli->task, "shared"))
+		rc = shared_resolve(cli, cli->task, 1);
 	if (rc == 0 && cli->file && json_object_get(cli->task, "cwd"))
 		rc = json_object_set(cli->task, "here", json_object_get(cli->task, "cwd"));
 	return rc;

@@ -4,11 +4,11 @@
 
 #include "dtss/base/cli.h"
 
-/* The working directory of a schedule, which survives a new workflow file. */
+/* The working directory of a schedule, which survives a new command or workflow file. */
 
 /*
  * Gives cli's task the directory for the tasks that are about to replace those of the definition: that of --cwd, or else
- * for a workflow the old tasks', or else the current one. Returns 0, or -1 after printing an error.
+ * the old tasks', or else the current one. Returns 0, or -1 after printing an error.
  */
 int schedule_directory_choose(struct cli *cli, const json_t *definition);
 /* Returns -1 after printing an error if --cwd was given, but applies to none of a workflow's tasks. */

@@ -12,6 +12,7 @@
 #include "dtss/files/files.h"
 #include "dtss/output/parting.h"
 #include "dtss/select/group.h"
+#include "dtss/spec/affinity.h"
 #include "dtss/spec/jobs.h"
 #include "dtss/spec/needs.h"
 #include "dtss/view/flow.h"
@@ -133,7 +134,7 @@ static void tell_refusal(const struct cli *cli, const struct call *call, const s
 	const char *member = "";
 	const size_t i = call_rejected_task(call, &member);
 
-	if (i < json_array_size(w->tasks))
+	if (i < json_array_size(w->tasks) && strcmp(member, "affinity") != 0)
 		(void)workflow_wrong(w, w->said[i], "%s: %s: %s", task_text(json_array_get(w->tasks, i), "name"),
 				     member, call_field_message(call));
 	else
@@ -198,7 +199,7 @@ int workflow_submit(struct cli *cli, struct call *call, struct workflow *w, cons
 	int rc;
 
 	if ((!key && new_key(own) != 0) || prepare(w, key ? key : own, 0, group) != 0 || needs_refuse(cli) != 0 ||
-	    uploads_resolve(cli, w->tasks, w->path, UPLOADS_SEND) != 0)
+	    affinity_request(cli, w->tasks) != 0 || uploads_resolve(cli, w->tasks, w->path, UPLOADS_SEND) != 0)
 		return -1;
 	parting_words("to resume, submit the same file with --key %s; tasks that were accepted are not duplicated",
 		      key ? key : own);

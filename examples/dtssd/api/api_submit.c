@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "dtssd/api/affinity.h"
 #include "dtssd/api/conflict.h"
 #include "dtssd/api/job.h"
 #include "dtssd/api/pass.h"
@@ -43,6 +44,7 @@ struct submit {
 	const char *line; /* NDJSON: the next one, in the body */
 	const char *end;
 	struct dtss_submitter submitter; /* NDJSON: of every line */
+	struct affinity affinity;        /* likewise */
 	int pumping;
 	int keyed; /* A task has a key, so the body is kept to explain a conflict. */
 	struct item items[];
@@ -305,6 +307,7 @@ static void submit_all(struct exchange *x, struct json_reader *r, json_t *whole,
 	size_t count = json_is_array(body) ? json_array_size(body) : 1;
 	struct dtss_request request = { .type = DTSS_REQUEST_SUBMIT, .workflow = workflow };
 	struct dtss_task_spec *specs;
+	struct affinity affinity;
 
 	if (count == 0 || count > DTSS_SUBMIT_MANY_MAX) {
 		problem_set(&r->problem, count ? DTSS_E_TOO_BIG : DTSS_E_INVALID,
@@ -312,7 +315,7 @@ static void submit_all(struct exchange *x, struct json_reader *r, json_t *whole,
 		reply_problem(x, &r->problem);
 		return;
 	}
-	if (submitter_read(x, &request.submitter) != 0)
+	if (submitter_read(x, &request.submitter) != 0 || affinity_read(x, &affinity) != 0)
 		return;
 	specs = json_reader_alloc(r, count, sizeof *specs);
 	if (!specs || job_read_tasks(r, x->body, whole, body, exchange_header(x, TRACE_HEADER), specs) != 0) {
@@ -323,8 +326,10 @@ static void submit_all(struct exchange *x, struct json_reader *r, json_t *whole,
 		reply_nomem(x);
 		return;
 	}
-	for (size_t i = 0; i < count; i++)
+	for (size_t i = 0; i < count; i++) {
 		((struct submit *)x->state)->keyed |= specs[i].key != NULL;
+		affinity_apply(&affinity, &specs[i]);
+	}
 	request.u.submit.specs = specs;
 	request.u.submit.count = count;
 	exchange_ask(x, &request, all_answered);
@@ -367,6 +372,7 @@ static void line_begin(struct exchange *x, struct submit *s, size_t index, const
 	s->items[index].line = line;
 	s->items[index].line_len = len;
 	if (rc == 0) {
+		affinity_apply(&s->affinity, &spec);
 		request.u.submit.specs = &spec;
 		request.u.submit.count = 1;
 		rc = exchange_put(x, &s->items[index].ask, &request);
@@ -418,7 +424,7 @@ static void submit_lines(struct exchange *x)
 		reply_nomem(x);
 		return;
 	}
-	if (submitter_read(x, &s->submitter) != 0)
+	if (submitter_read(x, &s->submitter) != 0 || affinity_read(x, &s->affinity) != 0)
 		return;
 	s->line = body;
 	s->end = end;

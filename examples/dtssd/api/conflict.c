@@ -23,6 +23,14 @@ static int differs_beyond_defaults(struct dtss_task_spec asked, const struct dts
 		asked.tags = stored->tags;
 		asked.tag_count = stored->tag_count;
 	}
+	if (asked.here && !asked.cwd &&
+	    asked.tag_count + asked.prefer_tag_count == 0) { /* It may have had an affinity. */
+		asked.cwd = stored->cwd;
+		asked.tags = stored->tags;
+		asked.tag_count = stored->tag_count;
+		asked.prefer_tags = stored->prefer_tags;
+		asked.prefer_tag_count = stored->prefer_tag_count;
+	}
 	return dtss_spec_diff(&asked, stored, DTSS_DIFF_KEY, ret, 1) > 0;
 }
 

@@ -153,6 +153,7 @@ static void add_request_headers(json_t *array, const struct route *route)
 	json_array_append_new(array, text_header(LEASE_HEADER, "The lease of the job that submits the tasks"));
 	json_array_append_new(array,
 			      text_header(SUBMITTER_HEADER, "The attempt of the command that submits the tasks"));
+	json_array_append_new(array, text_header(AFFINITY_HEADER, "dtss(1) sends it to keep commands on its machine"));
 	json_array_append_new(array, flag_header(DETACH_HEADER,
 						 "Set to 1 to submit from a task that was cancelled or has timed out"));
 }
