@@ -23,6 +23,8 @@ static void end_tasks(struct sim *s)
 			sim_violate(s, "S15", "a task succeeded although a dependency could not be met", id, 0);
 		if (t->state == DTSS_TASK_SUCCEEDED)
 			hand_end(s, id);
+		if (t->flow.is_skipped_by_group)
+			continue; /* S66 was checked when it was skipped. */
 		if (t->state == DTSS_TASK_SKIPPED && !t->handler && !judge_is_left_out(t) && !judge_doomed(s, t) &&
 		    !judge_unsure(s, t))
 			sim_violate(s, "S15", "a task was skipped although all its dependencies were met", id, 0);

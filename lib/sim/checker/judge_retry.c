@@ -253,8 +253,7 @@ uint32_t judge_left_behind(const struct sim *s)
 	for (id = j->id_base + 1; id <= j->last_id; id = judge_next(j, id)) {
 		const struct judge_task *t = &j->tasks[JUDGE_AT(id)];
 
-		if (t->state != DTSS_TASK_SKIPPED || t->successor || t->removed || t->handler || t->dropped ||
-		    judge_is_left_out(t) || judge_array_replaced(j, t))
+		if (!retry_needs_culprit(t) || t->successor || t->removed || judge_array_replaced(j, t))
 			continue;
 		for (i = 0; i < t->after_count; i++)
 			if (retry_hopeless(j, t->after[i], t->when[i]))

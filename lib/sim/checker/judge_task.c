@@ -97,6 +97,8 @@ static void task_begins(struct sim *s, struct judge_task *t, const struct dtss_e
 		to = DTSS_TASK_BLOCKED;
 	else if (t->held_asked)
 		to = DTSS_TASK_HELD;
+	else if (judge_team_skips(s, t))
+		to = DTSS_TASK_BLOCKED; /* The skip is a step of its own. */
 	else if (t->handler || (t->run && t->schedule && e->to == DTSS_TASK_BLOCKED))
 		to = DTSS_TASK_BLOCKED; /* Its run may be queued. That is checked after the batch, and at rest. */
 	if (t->marked || t->dropped)
