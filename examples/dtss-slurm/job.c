@@ -88,6 +88,17 @@ static void set_variables(void)
 	launch_set(STEPS_VARIABLE, memory_file("", 0));
 }
 
+/* The node was drained, offline or unknown at the submission, which would have been refused otherwise. */
+static void refuse_excluded_node(void)
+{
+	const char *node = getenv("SLURMD_NODENAME");
+
+	if (given("exclude") && list_has(hosts_expand(given("exclude")), node))
+		fail("the job was placed on %s, which --exclude names; drain that node, or choose the nodes with "
+		     "--constraint, and submit the job again",
+		     node);
+}
+
 /* Returns the timer of the script, and leaves that of the steps in a variable. */
 static struct launch_timer plan_signal(void)
 {
@@ -178,6 +189,7 @@ int job_main(int argc, char **argv)
 	launch.argv[0] = script_file();
 	launch.timers[TIMER_WARNING] = plan_signal();
 	launch_redirect(given_or("output", launch_default_output(given("array") != NULL)));
+	refuse_excluded_node();
 	return job_status(launch_run(&launch));
 }
 
@@ -188,6 +200,7 @@ int step_main(int argc, char **argv)
 	command_name = "srun";
 	command = argv + given_read(job_options, argc, argv, 1);
 	set_variables();
+	refuse_excluded_node();
 	(void)plan_signal();
 	given_set("chdir", NULL); /* The task has applied these two. */
 	given_set("time", NULL);

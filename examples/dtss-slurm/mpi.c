@@ -1,12 +1,17 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtss-slurm/mpi.h"
 
+#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 #include "dtss-slurm/launch.h"
+
+/* A script may close or reuse a low descriptor, and MPICH would then write its request into another file. */
+#define PMI_FD_MIN 900
 
 /* Returns the file that execvp() would run, or "" if PATH has none. */
 static const char *find_program(const char *command)
@@ -72,4 +77,27 @@ const char *mpi_library_of(char *const *command)
 		found = is_mpi(name) ? text_of("%s", name) : NULL;
 	(void)fclose(list);
 	return found;
+}
+
+int mpi_forbid_singletons(void)
+{
+	const int file = memfd_create("pmi", MFD_CLOEXEC);
+	/* MPICH sends its first request to this descriptor, and aborts because it cannot read the response. */
+	const int write_only = open(text_of("/proc/self/fd/%d", file), O_WRONLY | O_CLOEXEC);
+	const int fd = fcntl(write_only, F_DUPFD, PMI_FD_MIN);
+
+	(void)close(file);
+	(void)close(write_only);
+	launch_set_number("PMI_FD", fd >= 0 ? fd : INT32_MAX); /* A closed descriptor makes it abort too. */
+	/* Open MPI 5 aborts if it has a namespace but no rank. MPICH must not take that for a sign of PMIx. */
+	launch_set("PMIX_NAMESPACE", "srun-cannot-start-mpi-ranks");
+	launch_set("MPIR_CVAR_PMI_VERSION", env_value("MPIR_CVAR_PMI_VERSION") ? NULL : "1");
+	return fd;
+}
+
+int mpi_was_tried(int fd)
+{
+	struct stat status;
+
+	return fd >= 0 && fstat(fd, &status) == 0 && status.st_size > 0;
 }

@@ -249,6 +249,44 @@ static void add_resources(json_t *task)
 		json_object_set_new(resources, "memory", json_integer((int64_t)mib * MIB));
 }
 
+static int is_excluded(const json_t *worker)
+{
+	const char *list = hosts_expand(given("exclude"));
+
+	for (const char *node; (node = list_next(&list));)
+		if (json_lists(worker, "names", node))
+			return 1;
+	return 0;
+}
+
+/*
+ * The scheduler only chooses an excluded node last, and can require only one node. So if an excluded node can run the job, the
+ * job needs the only other node, or is refused. A node that becomes usable later is caught when the job starts there.
+ */
+static void enforce_exclusion(json_t *task)
+{
+	const char *excluded = NULL, *other = NULL;
+	const json_t *worker;
+	size_t i, others = 0;
+
+	json_array_foreach (json_object_get(scheduler_get("/workers"), "workers"), i, worker) {
+		if (!can_run(worker, task, given_or("partition", "")))
+			continue;
+		if (!is_excluded(worker)) {
+			other = task_text(worker, "name");
+			others++;
+		} else if (strcmp(task_text(worker, "status"), "online") == 0) {
+			excluded = task_text(worker, "name");
+		}
+	}
+	if (excluded && others != 1)
+		fail("--exclude: %s can run the job, and would get it when no other node is free; choose the nodes "
+		     "with --constraint, --partition or --nodelist, or drain %s",
+		     excluded, excluded);
+	if (excluded)
+		add_tags(task, "tags", DTSS_TAG_ON, other);
+}
+
 /* Adds what decides which workers can run the task. Each part depends on the earlier ones. */
 static void add_placement(json_t *task)
 {
@@ -267,8 +305,8 @@ static void add_placement(json_t *task)
 		add_whole(task, "--exclusive", "cpu", 1000);
 	if ((given("mem") || given("mem-per-cpu")) && task_number(json_object_get(task, "resources"), "memory") <= 0)
 		add_whole(task, "--mem=0", "memory", MIB);
-	if (json_object_get(task, "avoid_tags"))
-		caution("--exclude: these nodes are still used if no other is free; --constraint and --nodelist are strict");
+	if (given("exclude"))
+		enforce_exclusion(task);
 	if (given("licenses"))
 		caution("--licenses has no effect; licenses are not counted");
 }
@@ -396,6 +434,9 @@ static int is_unlisted(const char *name, const void *names)
 static int is_of_job(const char *name, const void *ctx)
 {
 	(void)ctx;
+	if (list_has("PMI_FD,PMIX_NAMESPACE",
+		     name)) /* A step with several tasks sets them; see mpi_forbid_singletons(). */
+		return 1;
 	return strncmp(name, "SLURM", 5) == 0 || strncmp(name, RUNNING_PREFIX, strlen(RUNNING_PREFIX)) == 0;
 }
 

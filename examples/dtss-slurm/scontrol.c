@@ -6,6 +6,9 @@
 #include <time.h>
 #include "dtss-slurm/launch.h"
 #include "dtss-slurm/nodes.h"
+#include "dtss/client/filter.h"
+#include "dtss/client/pages.h"
+#include "dtss/view/flow.h"
 
 /* In these formats, a newline starts an indented line, or is a space with --oneliner. */
 #define JOB_REST                                                                                                       \
@@ -101,16 +104,66 @@ static const json_t *operate(json_int_t id, const char *operation, const char *b
 	return call.json;
 }
 
+struct dependents {
+	json_int_t id;
+	json_int_t released; /* a waiting job that the cancellation of id would release, or 0 */
+};
+
+static int take_dependent(void *ctx, json_t *task)
+{
+	struct dependents *search = ctx;
+	const json_t *dependency;
+	size_t i;
+
+	json_array_foreach (json_object_get(task, "after"), i, dependency) {
+		const uint8_t when = task_after_when(task, i);
+
+		if (json_integer_value(dependency) == search->id &&
+		    (when == DTSS_AFTER_ANY || when == DTSS_AFTER_NOTOK))
+			search->released = task_number(task, "id");
+	}
+	return search->released != 0;
+}
+
+static json_int_t released_by_cancel(json_int_t id)
+{
+	struct dependents search = { .id = id };
+	struct cli waiting = *scheduler();
+
+	waiting.filter_count = 0;
+	(void)filter_set(&waiting, "depends_on", text_of("%lld", (long long)id));
+	(void)filter_set(&waiting, "state", "blocked,held");
+	if (pages_each(&waiting, PAGES_OLDEST, take_dependent, &search) < 0)
+		exit(CLI_FAILED);
+	return search.released;
+}
+
+/* A running job is cancelled before its retry, and its afterany and afternotok dependents would take that for its end. */
+static void refuse_early_dependent(const struct job *job)
+{
+	json_int_t dependent = released_by_cancel(job->raw_id);
+
+	if (!dependent && job->array)
+		dependent = released_by_cancel(job->array);
+	if (dependent)
+		fail("job %lld cannot be requeued from outside, because job %lld would start before it has run again; "
+		     "cancel job %lld first, or let the job requeue itself",
+		     (long long)job->raw_id, (long long)dependent, (long long)dependent);
+}
+
 /* Only the job's own processes can reach dtss-slurm job, so a requeue from outside is a retry, which has a new ID. */
 static void requeue(const char *id)
 {
 	const struct jobs jobs = jobs_find(&(struct job_query){ .ids = id, .states = ALL_STATES });
-	const char *own = getenv("SLURM_JOB_ID");
+	const json_int_t own_id = env_value("SLURM_JOB_ID") ? strtoll(env_value("SLURM_JOB_ID"), NULL, 10) : 0;
 
 	if (jobs.count == 0)
 		fail("Invalid job id specified for job %s", id);
+	for (const struct job *job = jobs.at; job < jobs.at + jobs.count; job++)
+		if (job->state == RUNNING && job->raw_id != own_id)
+			refuse_early_dependent(job);
 	for (const struct job *job = jobs.at; job < jobs.at + jobs.count; job++) {
-		const int is_own = own && strtoll(own, NULL, 10) == job->raw_id;
+		const int is_own = job->raw_id == own_id;
 
 		if (job_option(job, "no-requeue", NULL) || (is_own && launch_requeue() != 0))
 			fail("job %s cannot be requeued, because it has --no-requeue or is not a batch job", id);

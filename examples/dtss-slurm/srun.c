@@ -187,17 +187,29 @@ static int count_tasks(void)
 	return (int)request_tasks();
 }
 
-/* srun has no process manager for MPI, so each task would do the whole work as rank 0 of 1. */
-static void refuse_mpi(char *const *command, int tasks)
+/* srun has no process manager for MPI, so each of several tasks would do the whole work as rank 0 of 1. */
+static int forbids_mpi(int tasks)
 {
 	const char *type = given_or("mpi", env_value("SLURM_MPI_TYPE"));
-	const int wants_copies = type && strcmp(type, "none") == 0;
-	const char *library = tasks > 1 && !wants_copies ? mpi_library_of(command) : NULL;
+
+	return tasks > 1 && !(type && strcmp(type, "none") == 0);
+}
+
+static _Noreturn void refuse_mpi(const char *evidence, const char *program, int tasks)
+{
+	fail("the program %s, but srun cannot start MPI ranks; use \"mpiexec -n %d %s ...\" in an sbatch "
+	     "script, or add --mpi=none to run %d independent copies",
+	     evidence, tasks, program, tasks);
+}
+
+/* Refuses a program that links an MPI library, and makes any other one fail in MPI_Init(). Returns as mpi_forbid_singletons(). */
+static int guard_against_mpi(char *const *command, int tasks)
+{
+	const char *library = mpi_library_of(command);
 
 	if (library)
-		fail("the program links %s, but srun cannot start MPI ranks; use \"mpiexec -n %d %s ...\" in an sbatch "
-		     "script, or add --mpi=none to run %d independent copies",
-		     library, tasks, command[0], tasks);
+		refuse_mpi(text_of("links %s", library), command[0], tasks);
+	return mpi_forbid_singletons();
 }
 
 int srun_step(char **command, int is_job)
@@ -210,7 +222,7 @@ int srun_step(char **command, int is_job)
 				 .before_task = enter_task,
 				 .after_task = streams_leave };
 	const char *warning = env_value(SIGNAL_VARIABLE), *at = warning ? strchr(warning, '@') : NULL, *ranks = "0";
-	int status;
+	int status, pmi_fd;
 
 	if (!command[0])
 		fail("no command given");
@@ -218,7 +230,7 @@ int srun_step(char **command, int is_job)
 		fail("cannot enter %s: %s", given("chdir"), strerror(errno));
 	inherit("open-mode", MODE_VARIABLE);
 	request_export();
-	refuse_mpi(command, launch.tasks);
+	pmi_fd = forbids_mpi(launch.tasks) ? guard_against_mpi(command, launch.tasks) : -1;
 	claim_resources(launch.tasks, is_job);
 	if (at && strtoull(at + 1, NULL, 10) > clock_ms())
 		launch.timers[TIMER_WARNING] =
@@ -238,6 +250,8 @@ int srun_step(char **command, int is_job)
 	streams_open(launch.tasks);
 	status = launch_run(&launch);
 	streams_close();
+	if (mpi_was_tried(pmi_fd))
+		refuse_mpi("has called MPI_Init", command[0], launch.tasks);
 	return WIFEXITED(status) ? WEXITSTATUS(status) : CLI_SIGNAL + WTERMSIG(status);
 }
 

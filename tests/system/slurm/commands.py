@@ -406,3 +406,36 @@ def test_a_token_decides_the_owner_and_the_user_who_opens_the_output():
         lab.env["DTSS_TOKEN"] = tokens[1]
         lab.shell("scancel 2 || :")
         assert lab.scheduler.call("/tasks/2")["state"] == "held"
+
+
+def test_a_job_never_runs_on_an_excluded_node(lab):
+    assert "--constraint" in lab.error("sbatch --exclude=w1 --wrap 'touch ran'")
+    lab.add_agent("w2")
+    busy = lab.sbatch(f"-w w2 -c 8 --wrap '{GATE}'")
+    lab.reaches(busy, "RUNNING")
+    job = lab.sbatch("--exclude=w1 --wrap true")
+    lab.shell("sbatch -W --wrap true; touch go")  # w1 is free for this later job.
+    lab.reaches(job, "COMPLETED|w2", fields="state,nodelist")
+    lab.add_agent("w3")
+    assert "w1 can run the job" in lab.error("srun -x w1 touch ran")
+    lab.shell("scontrol update NodeName=w1 State=DRAIN Reason=broken; sbatch -W -x w1,unknown --wrap true")
+    assert not (lab.path / "ran").exists()
+
+
+def test_a_job_fails_on_an_excluded_node_that_has_joined_later(idle):
+    job = idle.sbatch(f"--exclude={socket.gethostname().split('.')[0]} --wrap 'touch ran'")
+    idle.add_agent()
+    idle.reaches(job, "FAILED")
+    assert "--exclude" in idle.read(f"slurm-{job}.out") and not (idle.path / "ran").exists()
+
+
+@pytest.mark.parametrize("array, condition", [("", "afterany"), ("", "afternotok"), ("--array=1", "afterany")])
+def test_a_requeue_from_outside_does_not_start_a_dependent_early(lab, array, condition):
+    job = lab.sbatch(f"{array} --wrap '{GATE}'")
+    dependent = lab.sbatch(f"-d {condition}:{job} --wrap 'touch ran'")
+    lab.reaches(job, "RUNNING")
+    assert f"job {dependent} would start" in lab.error(f"scontrol requeue {job}")
+    assert (lab.account(job), lab.account(dependent)) == (["RUNNING"], ["PENDING"])
+    lab.shell(f"scancel {dependent}; sbatch -d afterok:{job} --wrap true")
+    assert "runs again as job" in lab.shell(f"scontrol requeue {job}").stderr
+    lab.shell("touch go")

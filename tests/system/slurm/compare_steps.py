@@ -14,6 +14,7 @@ DIFFERENT_VARIABLES = {
     "CUDA_DEVICE_ORDER": "An agent makes CUDA number the devices as nvidia-smi does.",
     "GPU_DEVICE_ORDINAL ROCR_VISIBLE_DEVICES ZE_AFFINITY_MASK": "An agent assigns only NVIDIA's devices.",
     "PATH LD_LIBRARY_PATH SLURM_CONF": "The comparison uses these to select the cluster.",
+    "PMI_FD PMIX_NAMESPACE MPIR_CVAR_PMI_VERSION": "These make MPI_Init() fail in a step with several tasks.",
     "SHLVL _": "These describe the submitter's shell.",
     "ENVIRONMENT": "Slurm sets it to BATCH. Applications use the name too, so the submitter's value stays.",
     "SLURM_JOB_START_TIME SLURM_JOB_END_TIME": "Slurm has these only after 22.05.",

@@ -44,7 +44,7 @@ def test_whole_nodes_are_sized_by_the_smallest_worker_that_fits(lab):
 
 
 def test_an_option_without_slurms_effect_is_reported_on_a_terminal(lab):
-    for option in ("--mem=0", "--exclusive", "--exclude=w1", "--licenses=matlab:2", "--partition=a,b",
+    for option in ("--mem=0", "--exclusive", "--licenses=matlab:2", "--partition=a,b",
                    "--constraint=a|b", "--chdir=missing"):
         assert "sbatch: warning: " + option.split("=")[0] in warnings(lab, option)
         assert lab.shell(f"sbatch '{option}' --wrap true").stderr == ""

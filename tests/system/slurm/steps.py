@@ -202,3 +202,17 @@ def test_other_programs_are_not_taken_for_mpi_programs(lab):
     link_program(lab, "libmpi.so.12")
     assert job(lab, "-n2", "srun nice basename bin/direct") == "direct\n" * 2
     assert job(lab, "-n2", "srun missing 2>/dev/null; echo $?") == "127\n"
+
+
+# How MPI_Init() of each library decides that it is not a singleton, and then fails without a process manager.
+MPI_INITS = {"MPICH": 'test -z "$PMI_FD" || { echo cmd=init >&$PMI_FD; read -r response <&$PMI_FD; }',
+             "Open MPI": 'test -z "$PMIX_NAMESPACE" || test -n "$PMIX_RANK"'}
+
+
+@pytest.mark.parametrize("library", MPI_INITS)
+def test_an_mpi_program_behind_a_wrapper_fails_instead_of_running_as_rank_0(lab, library):
+    lab.write("wrapper", f"set -e\n{MPI_INITS[library]}\necho rank 0 of 1\n")
+    out = job(lab, "-n2", "srun bash wrapper; echo status $?")
+    assert "rank 0" not in out and out.endswith("status 1\n"), out
+    assert ("mpiexec -n 2" in out) == (library == "MPICH")
+    assert job(lab, "-n2", "srun -n1 bash wrapper; srun --mpi=none bash wrapper") == "rank 0 of 1\n" * 3
