@@ -343,3 +343,22 @@ int unique_is_taken(const struct dtss_sched *s, const struct dtss_task_spec *spe
 	asked.key = chosen;
 	return sched_since(s, RULES_0_5) && key_of(s, &asked) != NULL;
 }
+
+void unique_follow_holder(const struct dtss_sched *s, struct dtss_task_spec *spec, char key[DTSS_NAME_LEN_MAX + 1])
+{
+	size_t len = unique_stem_len(spec->key, strlen(spec->key));
+	const int asks_to_be_singleton = spec->singleton && spec->key[len] == '\0';
+
+	DTSS_ASSERT(spec->flags & DTSS_SPEC_UNIQUE);
+	if (asks_to_be_singleton || !unique_can_follow(spec) || !unique_is_taken(s, spec))
+		return;
+	spec->key = memcpy(key, spec->key, len);
+	spec->singleton = 1;
+	for (int i = 0; i < UNIQUE_SUFFIXES_MAX && len + UNIQUE_SUFFIX_LEN <= DTSS_NAME_LEN_MAX; i++) {
+		memcpy(key + len, UNIQUE_SUFFIX, UNIQUE_SUFFIX_LEN + 1);
+		len += UNIQUE_SUFFIX_LEN;
+		if (key_of(s, spec) == NULL)
+			return;
+	}
+	spec_drop_key(spec);
+}

@@ -15,6 +15,11 @@ struct key *key_find_unique(const struct dtss_sched *s, const struct key *like, 
 
 /* Returns 1 if a new submission of this stored unique task, without the suffixes of its key, would find another task. */
 int unique_is_taken(const struct dtss_sched *s, const struct dtss_task_spec *spec);
+/*
+ * Makes the retry of a unique task wait for the task that has its key by now, if there is one. spec then becomes a singleton, and
+ * gets a free key with suffixes, in key, or loses its key if none is left.
+ */
+void unique_follow_holder(const struct dtss_sched *s, struct dtss_task_spec *spec, char key[DTSS_NAME_LEN_MAX + 1]);
 /* Gives spec the key of unique_choose_key(), in key, and makes it a singleton if it follows a task. 0 or DTSS_E_NOMEM. */
 int unique_prepare(const struct dtss_sched *s, struct dtss_time now, struct dtss_task_spec *spec,
 		   char key[DTSS_NAME_LEN_MAX + 1]);

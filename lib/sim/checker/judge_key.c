@@ -39,10 +39,25 @@ static int key_moves(struct sim *s, uint64_t id)
 	return 1;
 }
 
+/* Returns 1 if another unique task of the same job is running. */
+static int key_holder_runs(struct sim *s, const struct judge_task *t)
+{
+	for (const struct judge_key *k = s->judge.keys; t->job && k < s->judge.keys + s->judge.key_count; k++) {
+		const struct judge_task *holder = k->task ? judge_task(s, k->task) : NULL;
+
+		if (holder && holder->unique && holder->job == t->job && holder->state == DTSS_TASK_RUNNING)
+			return 1;
+	}
+	return 0;
+}
+
 static void key_taken_again(struct sim *s, uint64_t id)
 {
 	const struct judge_task *t = judge_task(s, id), *old = judge_task(s, t->retry_of);
 
+	if (!t->singleton && !t->is_changed && !t->marked && !t->handler && key_holder_runs(s, t))
+		sim_violate(s, "S2", "the retry of a unique task does not wait for the holder of its key", t->retry_of,
+			    id);
 	if (t->unique && t->is_changed)
 		sim_violate(s, "S2", "a retry with another payload has kept its unique key", t->retry_of, id);
 	else if (t->unique)
