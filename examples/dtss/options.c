@@ -314,7 +314,7 @@ static const struct option_def options[] = {
 	{ "stale", NULL, "select only the runs that have stale tasks", FLAG(stale), .commands = "runs" },
 	{ "stale", NULL, "like --failed, but only in the runs that have stale tasks", FLAG(stale),
 	  .commands = "rerun" },
-	{ "upstream", NULL, "with --stale, also repair upstream runs that a retry made stale", FLAG(upstream),
+	{ "upstream", NULL, "with --stale, also repair the stale runs upstream (default)", FLAG(upstream),
 	  .commands = "rerun" },
 	{ "failed", NULL, "run only the failed, stale and new tasks, and everything downstream", FLAG(failed),
 	  .commands = "rerun" },

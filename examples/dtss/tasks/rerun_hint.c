@@ -12,10 +12,9 @@
 
 struct search {
 	const char *run;
-	const json_t *chosen;     /* the replacements by name; NULL: the whole group was retried */
-	json_t *tries;            /* the tasks so far by ID; a dependency is listed before its dependents */
-	json_t *reported;         /* the names that already have a hint */
-	const json_t *parameters; /* of the run */
+	const json_t *chosen; /* the replacements by name; NULL: the whole group was retried */
+	json_t *tries;        /* the tasks so far by ID; a dependency is listed before its dependents */
+	json_t *reported;     /* the names that already have a hint */
 };
 
 static void print_hint(const char *run, const char *name, const json_t *task, int is_marked)
@@ -63,32 +62,12 @@ static const json_t *find_try(const struct search *s, json_int_t number)
 	return json_object_get(s->tries, id);
 }
 
-/* Returns 1 if the run overrides the parameter, but a task's environment has another value for it. */
-static int has_earlier_value(const json_t *env, const json_t *parameter)
-{
-	const char *name = task_text(parameter, "name");
-
-	return json_is_true(json_object_get(parameter, "set")) && json_object_get(env, name) &&
-	       strcmp(task_text(env, name), task_text(parameter, "value")) != 0;
-}
-
-/* Warns if a retry or a mark has kept something that the run has superseded. */
+/* Warns if a mark has kept the output of an index that the run has superseded. */
 static void check_replacement(const struct search *s, const json_t *task, const char *name)
 {
 	const int is_marked = strcmp(task_substitute(task), "marked") == 0;
-	const json_t *try = find_try(s, task_number(task, "retry_of")), *env = json_object_get(task, "env"), *p;
-	size_t i;
+	const json_t *try = find_try(s, task_number(task, "retry_of")), *p;
 
-	json_array_foreach (try ? s->parameters : NULL, i, p) {
-		if (!has_earlier_value(env, p))
-			continue;
-		(void)warn_request(
-			task, DTSS_WARNING_OLD_DEFINITION,
-			is_marked ?
-				"the dependents of %s may keep their earlier value of %s; dtss rerun uses the run's value" :
-				"the retry of %s keeps its earlier value of %s; dtss rerun uses the run's value",
-			name, task_text(p, "name"));
-	}
 	/* Only a try of some indices has this variable. If it has more than had failed, it repeats succeeded ones. */
 	while (is_marked && json_object_get(json_object_get(try, "env"), "DTSS_ARRAY_COUNT")) {
 		const json_int_t count = task_number(json_object_get(try, "indices"), "count");
@@ -122,7 +101,7 @@ static int check_task(void *ctx, json_t *task)
 static void check_run(const struct cli *cli, const char *group, const json_t *chosen)
 {
 	json_t *run = group[0] ? runs_get(cli, group) : NULL;
-	struct search s = { group, chosen, json_object(), json_object(), json_object_get(run, "parameters") };
+	struct search s = { group, chosen, json_object(), json_object() };
 	struct cli all = *cli;
 
 	warn_accepted();

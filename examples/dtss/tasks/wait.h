@@ -8,6 +8,11 @@
 /* Waits until all of them have ended, and tells what failed. The set need not be sorted, nor know any state; it is emptied.
  * CLI_OK: all succeeded. */
 int wait_for(struct cli *cli, struct task_set *set);
+/*
+ * Call it when all tasks of a group have succeeded. Returns CLI_FAILED after printing why if the group is a run that is stale, or
+ * that has lost the tasks which failed; otherwise CLI_OK.
+ */
+int wait_check_run(const struct cli *cli, const char *name);
 /* How many did not succeed, with the command that lists just these. */
 void wait_tell_rest(const struct cli *cli, const struct task_set *set, size_t failed);
 

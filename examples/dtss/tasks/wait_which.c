@@ -70,13 +70,10 @@ static int wait_for_more(struct cli *cli, const char *group, json_int_t after, i
 	return status;
 }
 
-/* The remaining tasks of an incomplete run may all have succeeded although the run has not. */
-static int check_incomplete(const struct cli *cli, const char *name)
+int wait_check_run(const struct cli *cli, const char *name)
 {
-	json_t *run = runs_get(cli, name), *task;
-	const char *option = "--failed";
+	json_t *run = runs_get(cli, name);
 	int status = CLI_OK;
-	size_t i;
 
 	if (json_is_true(json_object_get(run, "incomplete"))) {
 		say("run %s is incomplete, because some of its tasks were removed; its recorded state is %s", name,
@@ -84,11 +81,10 @@ static int check_incomplete(const struct cli *cli, const char *name)
 		if (strcmp(task_text(run, "state"), "failed") == 0 || strcmp(task_text(run, "state"), "cancelled") == 0)
 			status = CLI_FAILED;
 	}
-	json_array_foreach (json_object_get(run, "stale_tasks"), i, task)
-		if (strcmp(task_text(task, "reason"), "downstream_run") == 0)
-			option = "--stale";
-	if (task_number(run, "stale") > 0)
-		say("warning: tasks were computed from outdated inputs; use dtss rerun %s %s", name, option);
+	if (task_number(run, "stale") > 0) {
+		say("run %s is stale: tasks were computed from outdated inputs; use dtss rerun %s --stale", name, name);
+		status = CLI_FAILED;
+	}
 	json_decref(run);
 	return status;
 }
@@ -127,7 +123,7 @@ int command_wait(struct cli *cli)
 		json_int_t last = last_id(&set);
 
 		status = wait_for_more(cli, whole ? group : NULL, last, wait_for(cli, &set));
-		return status == CLI_OK && whole ? check_incomplete(cli, group) : status;
+		return status == CLI_OK && whole ? wait_check_run(cli, group) : status;
 	}
 	task_set_fini(&set);
 	return status;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdlib.h>
+#include "base/text.h"
 #include "sim/checker/judge_impl.h"
 
 /* S44: each stored rerun is exactly what some request has selected. S26: the responses about runs match their records. */
@@ -50,8 +51,8 @@ static int rerun_is_upstream(struct sim *s, const char *name, const struct judge
 static int rerun_covers(struct sim *s, const struct dtss_run_request *request, const struct judge_run *run)
 {
 	if (request->name)
-		return request->name == run->name ||
-		       (request->flags & DTSS_RERUN_STALE && rerun_is_upstream(s, request->name, run));
+		return request->name == run->name || (request->flags & (DTSS_RERUN_FAILED | DTSS_RERUN_STALE) &&
+						      rerun_is_upstream(s, request->name, run));
 	return run->name[0] == 's' && run->now.scheduled_ns >= request->from_ns &&
 	       run->now.scheduled_ns < request->to_ns;
 }
@@ -117,6 +118,10 @@ static void replied_rerun(struct sim *s, const struct dtss_answer *a, struct jud
 	r->is_open = 0;
 	if (a->result != 0 && r->is_stored)
 		sim_violate(s, "S44", "a rerun was refused, but its tasks were stored", (uint64_t)-a->result, 0);
+	if (a->result == DTSS_E_INVALID && text_same(a->problem.field, "latest") &&
+	    (r->request.flags & DTSS_RERUN_LATEST || r->request.allow & DTSS_WARNING_BIT(DTSS_WARNING_OLD_DEFINITION)))
+		sim_violate(s, "S44", "a rerun that has chosen its definition was asked to choose", r->request.flags,
+			    0);
 	for (size_t i = 0; a->result == 0 && i < a->u.runs->count; i++) {
 		const struct dtss_run *said = a->u.runs->runs[i];
 		const struct judge_run *run = judge_run_named(s, said->name);

@@ -212,6 +212,11 @@ void client_run_request(const struct sim *s, const struct sim_call *call, struct
 		ret->flags ^= DTSS_RERUN_FAILED | DTSS_RERUN_STALE;
 	if (ret->flags & DTSS_RERUN_STALE && call->index % 2)
 		ret->flags |= DTSS_RERUN_UPSTREAM;
+	if (call->index % 7 != 0) /* The other reruns make no choice, and are refused if they need one. */
+		ret->allow = DTSS_WARNING_BIT(DTSS_WARNING_OLD_DEFINITION) |
+			     DTSS_WARNING_BIT(DTSS_WARNING_LOST_PARAMETER) |
+			     DTSS_WARNING_BIT(DTSS_WARNING_UNFINISHED_WORK) |
+			     DTSS_WARNING_BIT(DTSS_WARNING_REPEATED_BACKFILL);
 }
 
 int client_run_deliver(struct sim *s, uint32_t scheduler, const struct sim_call *call, struct dtss_request *r)

@@ -11,6 +11,7 @@ from workflows import INDICES, generate, new_condition, new_task, new_version, s
 
 SLOT = "2020-02-29T00:00:00Z"
 PERIOD = {"from": SLOT, "to": "2020-03-01T00:00:00Z"}
+CHOICES = ["old_definition", "unfinished_work"]
 STEPS = {"break_task": 3, "fix": 2, "change_input": 4, "edit": 2, "rename": 3, "edit_condition": 4, "add": 1,
          "remove": 1, "retry": 3, "mark": 3, "rerun_task": 2, "rerun_all": .3, "repair": 5, "repair_stale": 2}
 
@@ -84,7 +85,9 @@ class Workflow:
         """Return the response, or {} after a refusal. Sometimes the scheduler restarts while the tasks run."""
         response = self.scheduler.request(path, body)
         self.note(f"POST {path} {body}: {response.status} {response.value.get('error', '')}")
-        assert response.status < 300 or response.status == 409 and may_refuse, "the request was refused"
+        is_outdated = path.endswith("/retry") and response.value.get("reason") == "old_definition"
+        assert response.status < 300 or (response.status == 409 or is_outdated) and may_refuse, \
+            "the request was refused"
         self.sequence.counts["repairs"] += response.status < 300 and self.run is not None
         if self.random.random() < .02:
             self.note(how := self.random.choice(["stop", "kill"]))
@@ -165,7 +168,8 @@ class Workflow:
         waits = {key for key, record in self.model.records.items()
                  if record.task.after_run and record.state == "succeeded" and not record.is_marked}
         for body in {"failed": True}, *({"task": task.names[-1]} for task in tasks.values()):
-            response = self.scheduler.request(f"/runs/{self.run['name']}/rerun", {**body, "dry_run": True})
+            response = self.scheduler.request(f"/runs/{self.run['name']}/rerun",
+                                              {**body, "dry_run": True, "allow": CHOICES})
             chosen = {key_of(entry["task"]) for entry in response.value.get("plan", []) if entry["selected"]}
             for key in chosen:
                 assert waits & upstream(tasks, key) <= chosen, f"with {body}, {key} does not wait for the failed run"
@@ -180,6 +184,7 @@ class Workflow:
             must = may = {}
         path, body = self.random.choice([(f"/schedules/{self.name}/rerun", {**body, **PERIOD}),
                                          (f"/runs/{self.run['name']}/rerun", body)])
+        body = {**body, "allow": CHOICES}
         needs_latest = not body["latest"] and self.is_mixed and repr(self.tasks) != repr(tasks)
         response = self.post(path, body, may_refuse or needs_latest or not must)
         plan = response.get("plan", [])
@@ -296,7 +301,9 @@ class Workflow:
         is_index = record.task.kind != "plain" and part in record.ran and self.random.random() < .7
         self.act(key, f"/tasks/{record.ids[part] if is_index else record.id}/retry", {},
                  record.state == "left_out" or record.task.after.keys() - self.model.tasks or
-                 is_index and record.ran[part] < record.tried)
+                 is_index and record.ran[part] < record.tried or repr(record.task) != repr(self.tasks.get(key)) or
+                 any(self.tasks[other].names != self.model.records[other].task.names
+                     for other in record.task.after if other in self.tasks and other in self.model.records))
 
     def mark(self):
         if keys := [key for key, record in sorted(self.model.records.items()) if record.state in ("failed", "skipped")]:
@@ -319,13 +326,21 @@ class Workflow:
     def rerun_all(self):
         self.rerun(dict.fromkeys(self.keys, INDICES), latest=self.random.random() < .5)
 
+    def is_behind(self) -> bool:
+        """Return whether a repair of this run includes the awaited one."""
+        has_waited = any(record.task.after_run and not record.is_marked and record.state != "skipped"
+                         for record in self.model.records.values())
+        return bool(self.awaited and self.awaited.stale and has_waited)
+
     def repair(self):
+        if self.is_behind():
+            return self.repair_stale()
         self.rerun(failed=True, latest=self.random.random() < .8)
 
     def repair_stale(self):
         assert bool(self.list_runs("&stale=1")) == bool(self.stale | self.behind), "the filter for stale runs is wrong"
-        if self.behind:  # The repair of the awaited run may fail, and this one would then wait for ever.
-            body = {"stale": True, "latest": True, "dry_run": True}
+        if self.is_behind():  # The repair of the awaited run may fail, and this one would then wait for ever.
+            body = {"stale": True, "latest": True, "dry_run": True, "allow": CHOICES}
             plan = self.scheduler.call(f"/runs/{self.run['name']}/rerun", body)["plan"]
             for workflow, keys in (self.awaited, self.awaited.stale), (self, self.behind):
                 chosen = {key_of(e["task"]) for e in plan if e["run"] == workflow.run["name"] and e["selected"]}

@@ -108,6 +108,7 @@ def test_the_failed_days_of_a_period_are_repaired_with_the_latest_definition(pag
     for path in broken:
         path.unlink()
     define(cluster, "edit", "v2")
+    page.allow("rerun.*400")
     page.open(cluster, "#/schedules/etl?from=2026-01-01&to=2026-01-03")
     page.click("button", "Rerun a period")
     page.click("dialog input[name=latest]")
@@ -117,6 +118,24 @@ def test_the_failed_days_of_a_period_are_repaired_with_the_latest_definition(pag
     page.click("dialog button", "Rerun")
     wait_runs(cluster, *["succeeded"] * 3)
     assert ran(cluster)[3:] == ["v2 eu 2026-01-01T02:30:00Z", "v2 eu 2026-01-03T02:30:00Z"]
+
+
+def test_a_rerun_after_an_edit_asks_which_definition_to_use(page, cluster):
+    define(cluster)
+    cluster.api("POST", "schedules/etl/fire?slot=2026-01-01T02:30:00Z")
+    wait_runs(cluster, "succeeded")
+    define(cluster, "edit", "v2")
+    page.allow("rerun.*400")
+    page.open(cluster, "#/workflows/etl%401")
+    page.click("button", "Rerun…")
+    page.find("dialog .notice", "the definition has changed")
+    assert not page.find("dialog button", "Rerun").is_enabled()
+    page.click("dialog input[name='allow:old_definition']")
+    page.find("dialog [role=status]", "2 tasks will run")
+    page.check_accessibility()
+    page.click("dialog button", "Rerun")
+    page.find(".subtitle", "try 2 finished")
+    assert ran(cluster) == ["v1 eu 2026-01-01T02:30:00Z"] * 2
 
 
 def make_stale(cluster):

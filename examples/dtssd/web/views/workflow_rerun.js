@@ -2,7 +2,7 @@
 // The dialogs that rerun runs. The scheduler selects the tasks, and a dry run shows its choice before anything starts.
 import { ApiError, get, post } from "../core/api.js";
 import { act, confirm } from "../core/dialog.js";
-import { h } from "../core/dom.js";
+import { element, h } from "../core/dom.js";
 import { dated, fromWallClock, number, plural, wallClock } from "../core/format.js";
 import { href } from "../core/links.js";
 import { can } from "../core/session.js";
@@ -24,6 +24,13 @@ const RUN_CHOICES = [
   ["all", "All runs"],
 ];
 const LATEST = "Use the schedule's latest definition";
+/** The refusals that the reader can lift, by the scheduler's reason code. @type {Record<string, string>} */
+const CONSENTS = {
+  old_definition: "Keep the run's own definition and the verdicts of its conditions",
+  lost_parameter: "Keep the results that were computed with the earlier value",
+  unfinished_work: "No partial output is left, so evaluate the condition again",
+  repeated_backfill: "Rerun it although a backfill may have replaced it",
+};
 
 /** @param {string} name @param {string} label */
 function checkbox(name, label, checked = false) {
@@ -113,22 +120,40 @@ async function postRerun(path, body) {
 }
 
 /**
+ * Adds the checkbox that lifts a refusal, if it has one, and throws the error again.
+ * @param {Element} consents @param {unknown} error @returns {never}
+ */
+function offerConsent(consents, error) {
+  const code = error instanceof ApiError ? error.reason : "";
+  if (CONSENTS[code] && !consents.querySelector(`[name="allow:${code}"]`)) {
+    consents.append(element("div", null, checkbox(`allow:${code}`, CONSENTS[code])));
+  }
+  throw error;
+}
+
+/**
  * Asks, with a preview that follows the form, and then reruns. Resolves to the runs, or to null if the reader declines.
  * @param {string} path @param {{title: string, body: import("../core/dom.js").Child}} question
  * @param {(values: Record<string, string>) => object} requestOf
  * @param {(runs: RunRecord[]) => import("../core/dom.js").Child} describe @returns {Promise<RunRecord[] | null>}
  */
 async function askAndRerun(path, question, requestOf, describe) {
-  const send = (/** @type {object} */ body) => postRerun(path, body);
+  const consents = element("div.stack.tight");
+  /** @param {Record<string, string>} values */
+  const send = (values, more = {}) => {
+    const allow = Object.keys(CONSENTS).filter((code) => values[`allow:${code}`]);
+    return postRerun(path, { ...requestOf(values), allow: allow.length > 0 ? allow : undefined, ...more });
+  };
   const values = await confirm({
     ...question,
+    body: [question.body, consents],
     action: "Rerun",
     preview: async (typed) => {
-      const { runs, plan } = await send({ ...requestOf(typed), dry_run: true });
+      const { runs, plan } = await send(typed, { dry_run: true }).catch((error) => offerConsent(consents, error));
       return [describe(runs), plan && planLists(plan)];
     },
   });
-  return values && (await send(requestOf(values))).runs;
+  return values && (await send(values)).runs;
 }
 
 /** @param {Page} page @param {string} name @param {Choice} choice */

@@ -3,7 +3,6 @@
 #include <string.h>
 #include "codec/array_labels.h"
 #include "codec/spec_files.h"
-#include "node/kernel/warn.h"
 #include "node/ops/deps/array.h"
 #include "node/ops/deps/followers.h"
 #include "node/ops/flow/after_run.h"
@@ -19,6 +18,10 @@
 #define RERUN_READS_MAX 5
 #define RERUN_TOO_MANY_RUNS "a rerun can have at most 1000 runs; choose a shorter period"
 #define RERUN_SEARCH_MAX 20000 /* runs that one request checks for stale tasks */
+/* These codes answer a question about one rerun. The new tasks do not get them, so that a later rerun asks again. */
+#define RERUN_CHOICES                                                                                                  \
+	(DTSS_WARNING_BIT(DTSS_WARNING_OLD_DEFINITION) | DTSS_WARNING_BIT(DTSS_WARNING_LOST_PARAMETER) |               \
+	 DTSS_WARNING_BIT(DTSS_WARNING_UNFINISHED_WORK) | DTSS_WARNING_BIT(DTSS_WARNING_REPEATED_BACKFILL))
 
 static void rerun_begin(struct dtss_node *n, struct dtss_time now, struct node_request *r);
 static void rerun_read_next(struct dtss_node *n, struct dtss_time now, struct node_request *r);
@@ -195,35 +198,18 @@ static int rerun_check(struct dtss_node *n, struct dtss_time now, struct node_re
 	return rc < 0;
 }
 
-/* Returns 1 if it has answered the request. The new tasks do not allow this warning, so that a later rerun gets it again. */
-static int rerun_warn(struct dtss_node *n, struct node_request *r, struct dtss_task_spec *specs)
+/* Passes "strict" and "allow" on to the new tasks, and checks the plans. Returns 1 if it has answered the request. */
+static int rerun_check_choices(struct dtss_node *n, struct node_request *r, struct dtss_task_spec *specs)
 {
 	const struct rerun *all = r->runs.rerun;
-	const uint64_t own = DTSS_WARNING_BIT(DTSS_WARNING_OLD_DEFINITION);
 
 	for (size_t i = 0; i < all->task_count; i++) {
 		specs[i].strict |= (all->query.flags & DTSS_RERUN_STRICT) != 0;
-		specs[i].allow |= all->query.allow & ~own;
+		specs[i].allow |= all->query.allow & ~RERUN_CHOICES;
 	}
-	for (const struct rerun_plan *plan = all->plans; plan != all->plans + all->count; specs += plan++->selected) {
-		size_t at;
-		const struct node_schedule *one =
-			plan->run.schedule != NULL ? schedule_find(n, plan->run.schedule, &at) : NULL;
-
-		if (one != NULL && plan->selected > 0 && !(all->query.allow & own) && one->plan.def.task_count > 0 &&
-		    plan->run.version != 0 && plan->run.version != workflow_version(one) &&
-		    access_same_owner(one->plan.def.task, &(struct dtss_task_spec){ .owner = plan->run.owner }) &&
-		    node_warn(n, r, specs, 0, DTSS_WARNING_OLD_DEFINITION,
-			      "the schedule has changed, but the rerun uses the run's old definition; add --latest "
-			      "for the current one, or --allow old_definition"))
+	for (size_t i = 0; i < all->count; i++)
+		if (rerun_refuse_undecided(n, r, &all->plans[i]))
 			return 1;
-		if (plan->selected > 0 && after_run_is_abandoned(one, &plan->run) &&
-		    after_run_day_flags(one, plan->run.scheduled_ns) != 0 &&
-		    node_warn(n, r, specs, 0, DTSS_WARNING_REPEATED_BACKFILL,
-			      "the schedule no longer has the time of a cancelled run; if a backfill "
-			      "has replaced that run, the rerun processes that period twice"))
-			return 1;
-	}
 	return 0;
 }
 
@@ -266,7 +252,7 @@ static void rerun_apply(struct dtss_node *n, struct dtss_time now, struct node_r
 		return;
 	}
 	rerun_report(r, 1);
-	if ((!r->keep.failed && all->task_count > 0 && rerun_warn(n, r, specs)) ||
+	if ((!r->keep.failed && all->task_count > 0 && rerun_check_choices(n, r, specs)) ||
 	    rerun_check(n, now, r, specs, all->task_count))
 		return;
 	base = 0;
@@ -410,9 +396,7 @@ static void rerun_refuse_empty(struct dtss_node *n, struct node_request *r, cons
 
 	if (plan->read->history->behind != NULL) {
 		(void)rerun_refuse(n, r, DTSS_E_STATE, &plan->run,
-				   r->runs.rerun->query.flags & DTSS_RERUN_STALE ?
-					   "has waited for the stale run TASK, which must be repaired separately" :
-					   "has waited for the stale run TASK; use --stale to repair both",
+				   "has waited for the stale run TASK, which must be repaired separately",
 				   plan->read->history->behind);
 		return;
 	}
@@ -429,14 +413,15 @@ static void rerun_refuse_empty(struct dtss_node *n, struct node_request *r, cons
 }
 
 /* Returns 1 for a run that needs no repair, or is stale but has lost its tasks. The response names the latter. */
-static int rerun_passes_over(const struct rerun *all, const struct run_read *read)
+static int rerun_passes_over(const struct rerun *all, const struct rerun_plan *plan)
 {
+	const struct run_read *read = plan->read;
 	const struct dtss_run *run = read->run;
 
 	if (all->query.name == NULL && all->query.flags & DTSS_RERUN_FAILED && run->flags & DTSS_RUN_REMOVED &&
 	    (run->state == DTSS_RUN_SUCCEEDED || all->query.flags & DTSS_RERUN_STALE))
 		return 1;
-	return all->query.flags & DTSS_RERUN_STALE && run->stale_count == 0 &&
+	return rerun_wants_only_stale(all, plan) && run->stale_count == 0 &&
 	       (!read->history->needs_tries || run_is_active(run) || !run_is_intact(run));
 }
 
@@ -462,7 +447,7 @@ static void rerun_tries_read(struct dtss_node *n, struct dtss_time now, struct n
 			node_answer(n, r, rc, 0);
 		return;
 	}
-	if (!rerun_passes_over(all, read) && rerun_plan(n, r, &all->query, plan))
+	if (!rerun_passes_over(all, plan) && rerun_plan(n, r, &all->query, plan))
 		return;
 	all->task_count += plan->selected;
 	all->run_count += plan->selected > 0;
@@ -481,9 +466,7 @@ static void rerun_tries_read(struct dtss_node *n, struct dtss_time now, struct n
 static void rerun_record_read(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct run_read *read)
 {
 	struct rerun *all = r->runs.rerun;
-	/* The repair of one run needs the chain only to explain a refusal. */
-	const uint32_t needs_chain = all->query.flags &
-				     (all->query.name != NULL ? DTSS_RERUN_FAILED : DTSS_RERUN_STALE);
+	const int needs_tries = !rerun_wants_only_stale(all, &all->plans[all->at]) || all->waits_for_itself;
 
 	if (read->run == NULL || !run_is_visible(r->principal, read->run)) {
 		(void)rerun_refuse(n, r, DTSS_E_NOT_FOUND, &all->plans[all->at].run, "does not exist", NULL);
@@ -491,11 +474,10 @@ static void rerun_record_read(struct dtss_node *n, struct dtss_time now, struct 
 	}
 	all->plans[all->at].read = read;
 	all->plans[all->at].run = *read->run;
-	if (needs_chain && all->chain == NULL)
+	if (all->query.flags & DTSS_RERUN_FAILED && all->chain == NULL)
 		all->chain = run_chain_new(&r->keep, read->run);
 	if (all->at > 0 || !rerun_is_repeated(n, now, r))
-		run_assess_chain(n, now, r, read, !(all->query.flags & DTSS_RERUN_STALE) || all->waits_for_itself,
-				 all->chain, rerun_tries_read);
+		run_assess_chain(n, now, r, read, needs_tries, all->chain, rerun_tries_read);
 }
 
 static void rerun_read_next(struct dtss_node *n, struct dtss_time now, struct node_request *r)

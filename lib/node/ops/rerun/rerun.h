@@ -3,7 +3,7 @@
 #define DTSS_NODE_RERUN_H
 
 #include "base/text.h"
-#include "node/ops/run/stale.h"
+#include "node/ops/run/outdated.h"
 
 /* One task of a run, and what a rerun does with it. */
 struct rerun_task {
@@ -90,8 +90,16 @@ static inline int rerun_is_absent(const struct rerun_task *task)
 	return task->latest == NULL || slot_label(task->latest->view->spec, DTSS_LABEL_DROPPED) != NULL;
 }
 
+/* Returns 1 if the rerun leaves the run alone unless it is stale, or has waited for a run that is being repaired. */
+static inline int rerun_wants_only_stale(const struct rerun *all, const struct rerun_plan *plan)
+{
+	return all->query.flags & DTSS_RERUN_STALE || plan->is_upstream;
+}
+
 /* ---- rerun_plan.c ---- */
 
+/* Returns 1 if the request sets this parameter for the run of the plan. */
+int rerun_overrides(const struct node_request *r, const struct rerun_plan *plan, const char *name);
 /* Answers the request with an error message about the run, in which task replaces "TASK". Returns 1. */
 int rerun_refuse(struct dtss_node *n, struct node_request *r, int error, const struct dtss_run *run, const char *format,
 		 const char *task);
@@ -107,7 +115,9 @@ struct rerun_task *rerun_find_name(const struct rerun_plan *plan, const char *na
 void rerun_match(struct keep *k, struct rerun_plan *plan, const struct dtss_task_spec *specs, size_t count);
 /* Returns 1 if the text of the task's condition refers to this environment variable. */
 int rerun_condition_reads(const struct dtss_task_spec *spec, const char *variable);
-/* Returns 1 if that text has one of the operators -d, -e, -f and -s of test(1). */
+/* Returns 1 if the text of the task's command or condition refers to this environment variable. It cannot see into files. */
+int rerun_names_variable(const struct dtss_task_spec *spec, const char *variable);
+/* Returns 1 if the text of the condition has one of the operators -d, -e, -f and -s of test(1). */
 int rerun_condition_tests_file(const struct dtss_task_spec *spec);
 /* Returns 1 if that text has a file name, other than of a result or a device. is_relative restricts it to relative paths. */
 int rerun_condition_names_file(const struct dtss_task_spec *spec, int is_relative);
@@ -137,6 +147,11 @@ void rerun_reduce(struct dtss_node *n, struct dtss_time now, struct node_request
  * Returns 1 if it has inserted any, 0, DTSS_E_TOO_BIG or DTSS_E_NOMEM.
  */
 int rerun_add_upstream(struct dtss_node *n, struct node_request *r);
+
+/* ---- rerun_refusals.c ---- */
+
+/* Refuses a finished plan that needs a choice which the caller has not made. Returns 1 if it has answered the request. */
+int rerun_refuse_undecided(struct dtss_node *n, struct node_request *r, const struct rerun_plan *plan);
 
 /* ---- rerun_report.c ---- */
 

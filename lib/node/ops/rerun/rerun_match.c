@@ -92,6 +92,53 @@ int rerun_condition_reads(const struct dtss_task_spec *spec, const char *variabl
 	return 0;
 }
 
+static int match_ends_with(const char *text, const char *end, const char *suffix)
+{
+	const size_t len = strlen(suffix);
+
+	return (size_t)(end - text) >= len && memcmp(end - len, suffix, len) == 0;
+}
+
+/* Returns 1 if the position is inside the shell's arithmetic, where a variable needs no dollar sign. */
+static int match_is_arithmetic(const char *text, const char *at)
+{
+	for (; at > text && !match_ends_with(text, at, "))"); at--)
+		if (match_ends_with(text, at, "(("))
+			return 1;
+	return 0;
+}
+
+/* Returns 1 if the word from at to end is a reference, as in $day, ${day}, $((day + 1)), environ["day"] or env.day. */
+static int match_is_reference(const char *text, const char *at, const char *end)
+{
+	static const char *const prefixes[] = { "$", "{", "${#", "env.", "env:", "printenv " };
+
+	for (size_t i = 0; i < sizeof prefixes / sizeof prefixes[0]; i++)
+		if (match_ends_with(text, at, prefixes[i]))
+			return 1;
+	if (at == text || strchr(MATCH_NAME_CHARACTERS, at[-1]) != NULL)
+		return 0;
+	return ((*end == '"' || *end == '\'') && at[-1] == *end) || match_is_arithmetic(text, at);
+}
+
+static int match_text_names(const char *text, const char *variable)
+{
+	const size_t len = strlen(variable);
+
+	for (const char *at = text; len > 0 && (at = strstr(at, variable)) != NULL; at++)
+		if (strspn(at + len, MATCH_NAME_CHARACTERS) == 0 && match_is_reference(text, at, at + len))
+			return 1;
+	return 0;
+}
+
+int rerun_names_variable(const struct dtss_task_spec *spec, const char *variable)
+{
+	for (size_t i = 0; i < spec->argc; i++)
+		if (match_text_names(spec->argv[i], variable))
+			return 1;
+	return match_text_names(match_condition(spec), variable);
+}
+
 int rerun_condition_tests_file(const struct dtss_task_spec *spec)
 {
 	static const char *const starts[] = { "test -", "test ! -", "[ -", "[ ! -" };

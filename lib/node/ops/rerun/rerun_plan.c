@@ -119,7 +119,7 @@ static void plan_take_definition(struct dtss_node *n, struct keep *k, struct rer
 	rerun_match(k, plan, specs, count);
 }
 
-static int plan_overrides(const struct node_request *r, const struct rerun_plan *plan, const char *name)
+int rerun_overrides(const struct node_request *r, const struct rerun_plan *plan, const char *name)
 {
 	for (size_t i = 0; r->workflow != NULL && !plan->is_upstream && i < r->workflow->parameter_count; i++)
 		if (strcmp(r->workflow->parameters[i].name, name) == 0)
@@ -145,7 +145,7 @@ static int plan_take_parameters(struct dtss_node *n, struct node_request *r, str
 		const struct dtss_workflow set = { .parameters = &old.parameters[i], .parameter_count = 1 };
 		const struct dtss_parameter *own = run_parameter(&plan->run, set.parameters->name);
 
-		if (!(set.parameters->flags & DTSS_PARAMETER_SET) || own == NULL || plan_overrides(r, plan, own->name))
+		if (!(set.parameters->flags & DTSS_PARAMETER_SET) || own == NULL || rerun_overrides(r, plan, own->name))
 			continue;
 		if (own->flags & DTSS_PARAMETER_FIXED && strcmp(own->value, set.parameters->value) != 0)
 			return rerun_refuse(

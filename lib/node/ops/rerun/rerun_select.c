@@ -207,38 +207,40 @@ static int select_repeats_passed_condition(const struct rerun_task *task)
 /*
  * An unchanged condition that has passed may be wrong to keep, since it may read what has changed. It may also be wrong to
  * evaluate, since it may mistake partial output for finished work. A repair keeps a mere test for a file, such as
- * "unless: test -e out"; the other doubtful cases get a warning. Returns 1 if that has answered the request.
+ * "unless: test -e out"; the other doubtful cases are refused. Returns 1 if it has answered the request.
  */
 static int select_protect(struct dtss_node *n, struct node_request *r, const struct rerun_plan *plan,
 			  struct rerun_task *task)
 {
 	const struct dtss_run_request *query = &r->runs.rerun->query;
-	const struct dtss_task_spec asked = { .size = sizeof asked,
-					      .strict = (query->flags & DTSS_RERUN_STRICT) != 0,
-					      .allow = query->allow | task->spec.allow };
+	const struct dtss_task_spec asked = { .size = sizeof asked, .allow = query->allow | task->spec.allow };
 	const int stays_out = query->flags & DTSS_RERUN_FAILED && select_is_doubtful(task);
-	char text[DTSS_WARNING_LEN_MAX + 1], name[65];
+	char text[DTSS_WARNING_LEN_MAX + 1], name[41];
 
 	if (!stays_out && !select_repeats_passed_condition(task))
 		return 0;
 	cut_text(name, sizeof name, task->spec.name);
 	if (!task->reevaluates) {
-		(void)snprintf(text, sizeof text,
-			       "%s keeps the verdict of its condition, although its uploads or variables have "
-			       "changed; to choose again, rerun the whole run, or the left-out task with --task",
-			       name);
-		return task->has_new_script && node_warn(n, r, &asked, 0, DTSS_WARNING_OLD_DEFINITION, text);
+		(void)snprintf(
+			text, sizeof text,
+			"the uploads and variables with which the condition of %s was evaluated; to evaluate it again, "
+			"rerun the whole run, or the left-out task with --task",
+			name);
+		return task->has_new_script && node_refuse_guess(n, r, &asked, DTSS_WARNING_OLD_DEFINITION,
+								 &(struct dtss_problem){ "run", text, 0 });
 	}
 	if (!(query->flags & DTSS_RERUN_FAILED) || task->latest->view->state == DTSS_TASK_SUCCEEDED ||
 	    rerun_condition_reads(&task->spec, "DTSS_RESULTS"))
 		return 0;
 	task->reevaluates = task->spec.after_run != NULL || !rerun_condition_tests_file(&task->spec) ||
 			    select_mark_branches(plan, task, 0);
-	(void)snprintf(text, sizeof text,
-		       "%s had begun its work, and its condition is evaluated again; if partial output "
-		       "leaves it out, remove that output and rerun it with --task",
-		       name);
-	return task->reevaluates && node_warn(n, r, &asked, 0, DTSS_WARNING_UNFINISHED_WORK, text);
+	(void)snprintf(
+		text, sizeof text,
+		"no partial output, but %s had begun its work, and its condition is evaluated again; first remove "
+		"any output that would leave it out",
+		name);
+	return task->reevaluates &&
+	       node_refuse_guess(n, r, &asked, DTSS_WARNING_UNFINISHED_WORK, &(struct dtss_problem){ "run", text, 0 });
 }
 
 /*
@@ -306,7 +308,7 @@ static int select_may_reopen(const struct rerun_plan *plan, const struct rerun_t
 
 /*
  * Most new uploads and variables leave the script of a condition as it was. They therefore reopen a choice only if that repeats
- * no succeeded task; select_protect() warns about the others. Returns as select_anew() does.
+ * no succeeded task; select_protect() refuses the others. Returns as select_anew() does.
  */
 static int select_new_scripts(const struct rerun_plan *plan, int repairs)
 {
@@ -486,7 +488,7 @@ int rerun_select(struct dtss_node *n, struct node_request *r, struct rerun_plan 
 	for (const struct run_input *input = plan->read->history->inputs; input != NULL; input = input->next)
 		if (input->broken != NULL && run_input_reader(plan->read->history, input) != NULL)
 			rerun_find_id(plan, input->first)->awaited = input->broken;
-	if (query->flags & DTSS_RERUN_STALE && !is_stale)
+	if (rerun_wants_only_stale(r->runs.rerun, plan) && !is_stale)
 		plan->count = 0;
 	do
 		select_consequences(plan);

@@ -2,7 +2,7 @@
 #include "node/ops/rerun/rerun.h"
 
 /*
- * Extends a rerun of stale runs to the stale runs that they have waited for. Those get earlier plans in the same request, so
+ * Extends a repair of failed or stale runs to the stale runs that they have waited for. Those get earlier plans in the same request, so
  * rerun_select() makes each wait begin again, and the waits then keep the order.
  */
 
@@ -21,20 +21,6 @@ static int upstream_is_repairable(const struct dtss_node *n, const struct node_r
 	       (access_manages(r->principal) || access_owns(r->principal, &spec));
 }
 
-/*
- * Returns 1 if the awaited run has a newer success, and is stale only because of its own tasks, as after a retry. Without
- * DTSS_RERUN_UPSTREAM, only the waiting run is repaired then.
- */
-static int upstream_was_retried(const struct run_awaited *one)
-{
-	const struct run_read *read = &one->upstream->read;
-
-	for (size_t i = 0; i < read->run->stale_count; i++)
-		if (read->run->stale[i].reason == DTSS_REPAIR_STALE_RUN)
-			return 0;
-	return one->input->newer != NULL && !read->history->needs_tries && read->history->behind == NULL;
-}
-
 static void upstream_insert(struct rerun *all, const struct dtss_run *run)
 {
 	struct rerun_plan *plan = &all->plans[all->at];
@@ -44,7 +30,7 @@ static void upstream_insert(struct rerun *all, const struct dtss_run *run)
 }
 
 /* Returns 0 or an error. The limit on the runs of a rerun bounds the recursion. */
-static int upstream_add(struct dtss_node *n, struct node_request *r, struct run_history *h, int skips_retried)
+static int upstream_add(struct dtss_node *n, struct node_request *r, struct run_history *h)
 {
 	struct rerun *all = r->runs.rerun;
 	int rc = 0;
@@ -56,7 +42,7 @@ static int upstream_add(struct dtss_node *n, struct node_request *r, struct run_
 			continue;
 		h->needs_tries |= one->upstream->is_planned;
 		/* After edits, a chain can return to the requested schedule, whose runs must not get a second plan. */
-		if (one->upstream->is_planned || (skips_retried && upstream_was_retried(one)) ||
+		if (one->upstream->is_planned ||
 		    text_same(read->run->schedule, all->plans[all->count - 1].run.schedule) ||
 		    !upstream_is_repairable(n, r, read->run))
 			continue;
@@ -71,7 +57,7 @@ static int upstream_add(struct dtss_node *n, struct node_request *r, struct run_
 			all->plans = memcpy(plans, all->plans, all->count * sizeof *plans);
 		}
 		one->upstream->is_planned = 1;
-		rc = upstream_add(n, r, read->history, 0);
+		rc = upstream_add(n, r, read->history);
 		upstream_insert(all, read->run);
 	}
 	return rc;
@@ -82,11 +68,10 @@ int rerun_add_upstream(struct dtss_node *n, struct node_request *r)
 	struct rerun *all = r->runs.rerun;
 	const size_t at = all->at, count = all->count;
 	const struct run_read *read = all->plans[at].read;
-	const int skips_retried = !all->plans[at].is_upstream && !(all->query.flags & DTSS_RERUN_UPSTREAM);
 	int rc = 0;
 
-	if (all->query.flags & DTSS_RERUN_STALE && run_is_intact(read->run) && !run_is_active(read->run))
-		rc = upstream_add(n, r, read->history, skips_retried);
+	if (all->query.flags & DTSS_RERUN_FAILED && run_is_intact(read->run) && !run_is_active(read->run))
+		rc = upstream_add(n, r, read->history);
 	all->at = at;
 	return rc < 0 ? rc : all->count > count;
 }

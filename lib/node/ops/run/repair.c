@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-#include <stdio.h>
 #include <string.h>
 #include "codec/turn.h"
-#include "node/kernel/warn.h"
-#include "node/ops/run/stale.h"
+#include "node/ops/run/outdated.h"
 
 /* The retry of a task makes its finished run active again, and so has to wait for the run's turn. */
 
@@ -58,44 +56,14 @@ static int repair_refuse_index(struct dtss_node *n, struct node_request *r)
 	return 1;
 }
 
-/* Returns 1 if the task may have an older definition than the schedule of its run has now. */
-static int repair_keeps_old_definition(const struct dtss_node *n, const struct dtss_run *run,
-				       const struct dtss_task_spec *spec)
+/* Checks the retry of a task of the run, and gives it the run's parameters. Returns 1 if it has answered the request. */
+static int repair_prepare(struct dtss_node *n, struct node_request *r, const struct dtss_run *run,
+			  const struct run_history *h)
 {
-	const struct node_schedule *one = run->schedule != NULL ? schedule_find(n, run->schedule, &(size_t){ 0 }) :
-								  NULL;
-	const char *try = slot_label(spec, DTSS_LABEL_TRY);
-	char latest[16];
-
-	if (one == NULL || one->plan.def.task_count == 0 || run->version == 0 ||
-	    !access_same_owner(one->plan.def.task, spec))
-		return 0;
-	if (run->version != workflow_version(one))
+	if (repair_refuse_index(n, r) || run_refuse_outdated_retry(n, r, run, h))
 		return 1;
-	/* In a run that mixes versions, only the tasks of the latest try are known to be current. */
-	(void)snprintf(latest, sizeof latest, "%lu", (unsigned long)run->tries);
-	return run->flags & DTSS_RUN_MIXED && (try == NULL || strcmp(try, latest) != 0);
-}
-
-/* Unlike a rerun, a retry or mark keeps definitions and finished waits. h may be NULL. Returns as node_warn() does. */
-static int repair_warn(struct dtss_node *n, struct node_request *r, const struct dtss_run *run,
-		       const struct run_history *h)
-{
-	const struct dtss_task_spec lenient = { .size = sizeof lenient, .allow = r->deps.specs->allow };
-
-	if (OP_RETRY(r).cause != NODE_RETRY_REQUESTED || r->warnings != NULL || r->keep.failed)
-		return 0;
-	for (const struct run_input *input = h != NULL ? h->inputs : NULL; input != NULL; input = input->next)
-		if (input->broken != NULL &&
-		    node_warn(
-			    n, r, &lenient, 0, DTSS_WARNING_DOUBTFUL_DEPENDENCY,
-			    "a run that this run has waited for is active again or has failed since, so its output may be "
-			    "partial; a retry or mark does not wait for it, but dtss rerun does"))
-			return 1;
-	return repair_keeps_old_definition(n, run, r->deps.specs) &&
-	       node_warn(n, r, &lenient, 0, DTSS_WARNING_OLD_DEFINITION,
-			 "the schedule has changed, but after a retry or mark, the task and its dependents keep the "
-			 "definitions of their last tries; use dtss rerun --latest --task for the current ones");
+	run_export_overrides(&r->keep, run, r->deps.specs);
+	return 0;
 }
 
 int node_run_retry(struct dtss_node *n, struct dtss_time now, struct node_request *r, run_read_done *again,
@@ -108,7 +76,7 @@ int node_run_retry(struct dtss_node *n, struct dtss_time now, struct node_reques
 
 	*ret_entry = NULL;
 	if (active != NULL && run_is_active(&active->record.run)) {
-		if (repair_refuse_index(n, r) || repair_warn(n, r, &active->record.run, NULL))
+		if (repair_prepare(n, r, &active->record.run, NULL))
 			return 1;
 		if (active->record.run.tries > 1)
 			run_unchain(&r->keep, r->deps.specs);
@@ -126,12 +94,12 @@ int node_run_retry(struct dtss_node *n, struct dtss_time now, struct node_reques
 		return repair_refuse_index(n, r); /* Retention has removed the record too. */
 	if (name == NULL || read->run == NULL || r->task.v < read->run->id)
 		return 0;
-	if (read->run->flags & DTSS_RUN_HAS_INPUTS && read->history == NULL && r->deps.specs->after_count > 0 &&
+	if (read->run->flags & DTSS_RUN_HAS_INPUTS && read->history == NULL &&
 	    OP_RETRY(r).cause == NODE_RETRY_REQUESTED) {
-		run_assess(n, now, r, r->runs.read, 0, again);
+		run_assess(n, now, r, r->runs.read, 1, again);
 		return 1;
 	}
-	if (repair_refuse_index(n, r) || repair_warn(n, r, read->run, read->history))
+	if (repair_prepare(n, r, read->run, read->history))
 		return 1;
 	run_unchain(&r->keep, r->deps.specs);
 	*ret_entry = run_new(n, read->run);

@@ -97,14 +97,20 @@ def only_the_newly_chosen_branch_runs():
     same(site.call(f"/tasks/{site.id('delta')}")["reason"], "left_out")
 
 
-def a_new_parameter_chooses_again_or_warns():
+def a_new_parameter_chooses_again_or_is_refused():
     site = Site()
     Path("choose").write_text("test $mode = full")
     for name, condition, expected in (("a", "test $mode = full", ["delta", "publish"]),
                                       ("b", "sh ./choose", ["delta", "publish"]), ("c", "sh $PWD/choose", [])):
         site.deploy(branches(condition, condition, "false"), name, {"set": {"mode": "full"}})
-        errors = site.spawn("rerun", site.backfill(name), "--failed", "--set", "mode=delta").finish(0)[1]
-        same((site.ran(), "full keeps the verdict of its condition" in errors), (expected, not expected))
+        repair = site.backfill(name), "--failed", "--set", "mode=delta"
+        if name == "b":
+            has(site.dtss("rerun", *repair, status=1), "full had begun its work")
+            repair += "--allow", "unfinished_work"
+        if not expected:
+            has(site.dtss("rerun", *repair, status=1), "the condition of full", "allow old_definition")
+            repair += "--allow", "old_definition"
+        same(site.rerun(*repair), expected)
 
 
 def a_new_script_is_evaluated_unless_that_repeats_work() -> None:
@@ -115,9 +121,12 @@ def a_new_script_is_evaluated_unless_that_repeats_work() -> None:
         site.deploy({**load, **more}, name, {"set": {"mode": "off"}})
         run = site.backfill(name)
         site.deploy({**load, **more}, name, {"set": {"mode": "on"}})
-        errors = site.spawn("rerun", "--schedule", name, *PERIOD, "--failed", "--latest").finish(0)[1]
-        same((site.ran(), "load keeps the verdict of its condition" in errors), (expected, not expected))
-    has(site.dtss("rerun", run, "--failed", "--latest", status=1), "load has changed")
+        repair = "--schedule", name, *PERIOD, "--failed", "--latest"
+        if not expected:
+            has(site.dtss("rerun", *repair, status=1), "the condition of load")
+            repair += "--allow", "old_definition"
+        same(site.rerun(*repair), expected)
+    has(site.dtss("rerun", run, "--failed", "--latest", "--allow", "old_definition", status=1), "load has changed")
     same(site.rerun(run, "--task", "load", "--latest"), ["load", "mail"])
 
 
@@ -182,8 +191,8 @@ def a_repair_finishes_guarded_work():
                  "copy": {"run": "test -e ok", "unless": "false", "after": "optional"}})
     run = site.backfill()
     Path("ok").touch()
-    has(site.dtss("rerun", run, "--failed", "--strict", status=1), "copy had begun its work")
-    same(site.rerun(run, "--failed"), ["publish"])
+    has(site.dtss("rerun", run, "--failed", status=1), "copy had begun its work")
+    same(site.rerun(run, "--failed", "--allow", "unfinished_work"), ["publish"])
 
 
 def one_line_names_the_tasks_that_keep_their_results():
@@ -261,7 +270,7 @@ def a_fix_is_followed_into_the_next_workflow():
     has(site.dtss("runs", etl), "load: stale because of get", f"dtss rerun {etl} --failed")
     has(site.dtss("why", "2"), "stale because get has a newer successful try")
     same(site.plan("--schedule", "report", "--stale"),
-         {"wait": f"stale because of run {etl}", "sum": "downstream of wait"})
+         {"load": "stale because of get", "wait": f"stale because of run {etl}", "sum": "downstream of wait"})
     site.dtss("queue", "pause", "default")
     site.dtss("rerun", etl, "--failed")
     site.dtss("rerun", "--schedule", "report", "--stale")  # It follows a repair that has not finished.
@@ -348,7 +357,8 @@ def a_backfill_replaces_a_cancelled_run_at_a_former_time() -> None:
     site.deploy({"w": {"after_run": "etl", "give_up": "1s"}}, "report")
     same(site.call(f"/runs/{site.backfill('report')}")["state"], "succeeded")
     same(site.rerun("--schedule", "etl", *PERIOD, "--latest"), ["t"])
-    has(site.spawn("rerun", cancelled, "--latest").finish(0)[1], "processes that period twice")
+    has(site.dtss("rerun", cancelled, "--latest", status=1), "a backfill may have replaced it")
+    same((site.ran(), site.rerun(cancelled, "--latest", "--allow", "repeated_backfill")), ([], ["t"]))
 
 
 def a_backfill_leaves_a_complete_day_alone() -> None:
@@ -377,32 +387,131 @@ def an_optional_wait_that_gave_up_becomes_stale() -> None:
     Path("ok").touch()
     site.rerun(source)
     same(site.stale(report), {"w": source})
-    has(site.spawn("wait", "--group", report).finish(0)[1], "outdated inputs")
+    has(site.dtss("wait", "--group", report, status=1), "outdated inputs")
     same((site.rerun(report, "--stale"), site.stale(report)), (["w"], {}))
 
 
-def a_retry_or_mark_warns_about_outdated_inputs() -> None:
-    def errors(command: str, *more: str) -> str:
-        text = site.spawn(command, site.id("t"), *more).finish(0)[1]
-        site.ran()
-        return text
-
+def a_rerun_after_a_deploy_needs_a_choice() -> None:
     site = Site()
-    tasks = {"w": {"after_run": "etl"}, "t": {"run": "false", "after": "w"}, "v": "echo $u"}
+    site.deploy({"t": logs("bug")})
+    run = site.backfill()
+    site.deploy({"t": logs("fixed")})
+    for selection in [run], [run, "--task", "t"], [run, "--dry-run"], ["--schedule", "etl", *PERIOD]:
+        site.spawn("rerun", *selection).finish(None)
+        same(site.ran(), [])
+    has(site.dtss("rerun", run, status=1), run, "--latest", "--allow old_definition")
+    status, error = site.probe(f"/runs/{run}/rerun", {})
+    same((status, error["field"], error["reason"]), (400, "latest", "old_definition"))
+    same(site.rerun(run, "--allow", "old_definition"), ["bug"])
+    site.dtss("rerun", run, status=1)  # The choice was made for one rerun.
+    same((site.rerun(run, "--latest"), site.rerun(run)), (["fixed"], ["fixed"]))
+
+
+def a_retry_does_not_repeat_a_replaced_command() -> None:
+    site = Site()
+    same_task = {"run": "echo same >>log; false"}
+    site.deploy({"same": same_task, "t": {"run": "echo bug >>log; false"}})
+    run = site.backfill()
+    site.deploy({"same": same_task, "t": logs("fixed")})
+    errors = site.spawn("retry", site.id("t")).finish(None)[1]
+    same(site.ran(), [])
+    has(errors, f"dtss rerun {run} --task t", "--latest", "--allow old_definition")
+    same(site.retry(site.id("same")), ["same"])
+    has(site.dtss("retry", "--group", run, status=1), f"dtss rerun {run} --task t")
+    assert "bug" not in site.ran(), "the retry of the group has run the old command"
+    same(site.rerun(run, "--task", "t", "--latest"), ["fixed"])
+    same(site.retry(site.id("t")), ["fixed"])
+
+
+def a_rerun_does_not_mix_the_values_of_a_parameter() -> None:
+    site = Site()
+    load = {"run": "test -e ok && echo $(cat extract):$day >>log", "after": "extract"}
+    tasks = {"extract": 'echo "$day" >extract', "load": load, "other": "echo $days day $((1 + 1)) today"}
+    site.deploy(tasks, top={"set": {"day": "monday"}})
+    run = site.backfill()
+    Path("ok").touch()
+    errors = site.spawn("rerun", run, "--failed", "--set", "day=tuesday").finish(None)[1]
+    same(site.ran(), [])
+    has(errors, "day", "--task extract", "--allow lost_parameter")
+    same(site.rerun(run, "--task", "extract", "--set", "day=tuesday"), ["tuesday:tuesday"])
+    same(site.rerun(run, "--task", "load", "--set", "day=friday", "--allow", "lost_parameter"), ["tuesday:friday"])
+    same(site.rerun(run, "--task", "load"), ["tuesday:friday"])
+
+    commands = "echo ${n:-0}", "echo $((2 * n))", ["python3", "-c", "import os; os.environ['n']"]
+    for number, command in enumerate(commands):
+        tasks = {"a": {"run": command}, "b": logs("$n", array="1-2")}
+        site.deploy(tasks, f"w{number}", {"set": {"n": "1"}})
+        run = site.backfill(f"w{number}")
+        has(site.dtss("rerun", run, "--task", "b", "--set", "n=2", status=1), "--task a")
+    site.deploy(tasks, "w2", {"set": {"n": "2"}})
+    has(site.dtss("rerun", run, "--task", "b", "--latest", status=1), "--task a")
+    site.deploy({"b": tasks["b"]}, "indices", {"set": {"n": "1"}})
+    has(site.dtss("rerun", site.backfill("indices"), "--task", "b[1]", "--set", "n=2", status=1), "--task b")
+
+
+def a_retry_has_the_values_of_its_run() -> None:
+    site = Site()
+    site.deploy({"a": "true", "b": "test -e ok && echo b$unit >>log", "c": logs("c$unit", after="b")},
+                top={"set": {"unit": "F"}})
+    run = site.backfill()
+    site.rerun(run, "--task", "a", "--set", "unit=C")
+    Path("ok").touch()
+    same(site.retry(site.id("b")), ["bC", "cC"])
+
+
+def a_retry_or_mark_does_not_read_a_run_that_has_failed_since() -> None:
+    site = Site()
     site.deploy({"load": "test ! -e bad"})
-    site.deploy(tasks, "report", {"set": {"u": "F"}})
-    source, report = site.backfill(), site.backfill("report")
-    same(errors("retry"), "")
-    site.deploy({**tasks, "v": "echo new $u"}, "report", {"set": {"u": "F"}})
-    has(errors("retry"), "the schedule has changed")
-    has(site.spawn("retry", "--group", report).finish(0)[1], "the schedule has changed")
-    site.ran()
-    site.rerun(report, "--latest", "--task", "v", "--set", "u=C")
+    site.deploy({"w": {"after_run": "etl"}, "t": {"run": "test -e ok && echo t >>log", "after": "w"},
+                 "sum": logs("sum", after="t"), "aside": logs("aside")}, "report")
+    source = site.backfill()
+    site.backfill("report")
     Path("bad").touch()
     site.rerun(source)
-    text = errors("mark", "succeeded")
-    for part in "the schedule has changed", "earlier value of u", "its output may be partial":
-        has(text, part)
+    Path("ok").touch()
+    for command in ["retry", site.id("t")], ["mark", site.id("t"), "succeeded"]:
+        errors = site.spawn(*command).finish(None)[1]
+        same(site.ran(), [])
+        has(errors, source, "dtss rerun")
+    Path("bad").unlink()
+    site.rerun(source)
+    same(site.retry(site.id("t")), ["t", "sum"])
+    Path("bad").touch()
+    site.rerun(source)
+    same(site.retry(site.id("aside")), ["aside"])
+
+
+def a_rerun_waits_for_the_holder_of_its_unique_key() -> None:
+    site = Site()
+    script = "echo begin >>log; until [ -e go ]; do sleep 0.05; done; echo end >>log"
+    task = {"name": "sync", "key": "k", "unique": True, "argv": ["sh", "-c", script], "cwd": str(Path.cwd())}
+    Path("go").touch()
+    site.call("/runs", {"workflow": "w", "tasks": [{**task, "labels": {"group": "w-1"}}]})
+    same(site.ran(), ["begin", "end"])
+    Path("go").unlink()
+    site.wait_state(site.submit(**task), "running")
+    site.dtss("rerun", "w-1")
+    again = site.id("sync")
+    same(site.call(f"/tasks/{again}")["state"], "blocked")
+    Path("go").touch()
+    same(site.ran(), ["begin", "end", "begin", "end"])
+
+
+def waiting_for_a_stale_run_fails() -> None:
+    site = Site()
+    Path("w.json").write_text(json.dumps({"cwd": str(Path.cwd()), "name": "w", "tasks": {
+        "get": "cp input raw", "load": {"run": "cp raw output", "after": "get"}}}))
+    submit = "submit", "-f", "w.json", "--key", "k", "--wait"
+    Path("input").write_text("old")
+    run = site.dtss(*submit).strip()
+    Path("input").write_text("new")
+    site.retry(site.id("get"))
+    for command in ["wait", run], ["wait", "--group", run]:
+        has(site.dtss(*command, status=1), f"dtss rerun {run} --stale")
+    same(Path("output").read_text(), "old")
+    site.dtss("rerun", run, "--stale", "--wait")
+    site.dtss("wait", run)
+    same(Path("output").read_text(), "new")
 
 
 def a_wait_across_midnight_gets_a_warning() -> None:
@@ -429,8 +538,8 @@ def one_rerun_repairs_a_chain_in_order():
     same(re.findall(r"^\S+", site.dtss("runs", "--stale"), re.M), [daily, weekly])
     has(site.dtss("runs", weekly), f"before: downstream of run {daily}", f"dtss rerun {weekly} --stale")
     has(site.dtss("why", site.id("before")), f"run {daily} is stale (see dtss rerun {weekly} --stale)")
-    has(site.spawn("wait", "--group", weekly).finish(0)[1], f"dtss rerun {weekly} --stale")
-    has(site.dtss("rerun", weekly, "--failed", status=1), f"the stale run {daily}; use --stale")
+    has(site.dtss("wait", "--group", weekly, status=1), f"dtss rerun {weekly} --stale")
+    same(site.plan(weekly, "--failed"), site.plan(weekly, "--stale"))
     same(site.plan(weekly, "--stale"), {"w": f"stale because of run {hourly}", "sum": "downstream of before",
                                         "before": f"downstream of run {daily}"})
     same((site.rerun("--schedule", "weekly", "--stale"), site.dtss("runs", "--stale")), (["daily", "weekly"], ""))
@@ -439,23 +548,20 @@ def one_rerun_repairs_a_chain_in_order():
     same(site.dtss("runs", "--stale"), "")
 
 
-def upstream_repairs_a_retried_run_in_the_same_rerun() -> None:
+def a_repair_includes_a_retried_run_upstream() -> None:
     site = Site()
     site.deploy({"get": logs("get"), "load": logs("load", after="get")})
     site.deploy({"w": {"after_run": "etl"}, "sum": logs("sum", after="w")}, "report")
     etl, report = site.backfill(), site.backfill("report")
-    for selection in [report], ["--schedule", "report"]:
+    for selection in ([report, "--stale"], [report, "--failed"], [report, "--stale", "--upstream"],
+                      ["--schedule", "report", "--stale"], ["--schedule", "report", *PERIOD, "--failed"]):
         same((site.retry(site.id("get")), site.stale(etl), site.stale(report)), (["get"], {"load": "get"}, {"w": etl}))
-        same(site.rerun(*selection, "--stale", "--upstream"), ["load", "sum"])
+        same(site.rerun(*selection), ["load", "sum"])
         same((site.stale(etl), site.stale(report)), ({}, {}))
     has(site.dtss("audit"), "stale runs; all stale upstream runs")
-
-    site.retry(site.id("get"))
     has(site.dtss("rerun", report, "--upstream", status=2), "--upstream requires --stale")
     status, error = site.probe(f"/runs/{report}/rerun", {"upstream": True})
     same((status, error["field"]), (400, "upstream"))
-    same((site.rerun(report, "--stale"), site.stale(report)), (["sum"], {"w": etl}))
-    same((site.rerun(report, "--stale"), site.stale(report)), (["load", "sum"], {}))
 
 
 def a_chain_follows_a_repair_that_has_not_finished():
