@@ -69,33 +69,6 @@ static inline int packed_has_unset_marks(const struct dtss_task_spec *spec)
 /* The header with a submitter's umask, in octal; see lib/codec/packed/umask.c. */
 #define PACKED_UMASK_HEADER "dtss-umask"
 
-/* The names in a list of several files may take this many bytes, so that a count of the others still fits. */
-#define PACKED_FILES_LEN_MAX (DTSS_OUTCOME_ARGUMENT_LEN_MAX - (sizeof ", and 199999 more" - 1))
-
-/* Returns 1 if the list has room for this name, and also for the three bytes of a mask. */
-static inline int packed_files_fit(const char *list, const char *name)
-{
-	return strlen(list) + strlen(", ***") + strlen(name) <= PACKED_FILES_LEN_MAX;
-}
-
-/* Appends a name that fits. The space of a ", " in it becomes a wildcard, so that the advice still matches the file. */
-static inline void packed_files_add(char *list, const char *name)
-{
-	const char *separator = list[0] ? ", " : "";
-	char *at = list + strlen(list);
-
-	sprintf(at, "%s%s", separator, name);
-	for (at += strlen(separator); (at = strstr(at, ", "));)
-		*++at = '?';
-}
-
-/* Ends the list with the number of files that it does not name. */
-static inline void packed_files_end(char *list, size_t unnamed)
-{
-	if (unnamed > 0)
-		sprintf(list + strlen(list), ", and %zu more", unnamed);
-}
-
 /* Writes the argument of killed_processes for count processes, one of which is this daemon. */
 static inline void packed_daemon_argument(char *ret_argument, size_t cap, int count, const char *daemon)
 {

@@ -16,6 +16,7 @@
 #include "common/descriptors.h"
 #include "common/limits.h"
 #include "common/output.h"
+#include "common/step_command.h"
 #include "common/unix_path.h"
 #include "common/utf8.h"
 
@@ -148,49 +149,87 @@ static int step_run(struct step *step, char **argv, int keep)
 	return WIFEXITED(status) ? WEXITSTATUS(status) : STEP_SIGNAL + WTERMSIG(status);
 }
 
-/* Returns the size of stdout if it is a file that the shell truncates in every attempt, and otherwise -1. */
-static off_t stdout_file_size(void)
-{
-	struct stat st;
+/* Where the step's standard output goes, as far as that matters when the step is skipped and prints nothing. */
+enum destination {
+	TO_HARMLESS, /* the task's own output, a device, or the end of a file */
+	TO_LOG,      /* a file or pipe that also gets standard error */
+	TO_FILE,     /* a file that the shell truncates in every attempt */
+	TO_PIPE      /* another command */
+};
 
-	if (fstat(STDOUT_FILENO, &st) < 0 || !S_ISREG(st.st_mode) || (fcntl(STDOUT_FILENO, F_GETFL) & O_APPEND))
-		return -1;
-	return st.st_size;
+/* The task's own output is a pipe too, which only the agent can identify. */
+static int is_task_output(struct step *step, uint64_t inode)
+{
+	return step_request(step, '|', (const char *)&inode, sizeof inode) != '!';
 }
 
-/* Returns 1 if stdout leads to another command. The task's own output is a pipe too, which only the agent can identify. */
-static int stdout_is_piped(struct step *step)
+static enum destination destination_of_stdout(struct step *step)
 {
-	struct stat st;
-	uint64_t inode;
+	struct stat out, err;
+	int is_file, is_pipe;
 
-	if (fstat(STDOUT_FILENO, &st) < 0 || !(S_ISFIFO(st.st_mode) || S_ISSOCK(st.st_mode)))
+	if (fstat(STDOUT_FILENO, &out) < 0)
+		return TO_HARMLESS;
+	is_file = S_ISREG(out.st_mode) && !(fcntl(STDOUT_FILENO, F_GETFL) & O_APPEND);
+	is_pipe = (S_ISFIFO(out.st_mode) || S_ISSOCK(out.st_mode)) && !is_task_output(step, out.st_ino);
+	if (!is_file && !is_pipe)
+		return TO_HARMLESS;
+	if (fstat(STDERR_FILENO, &err) == 0 && err.st_dev == out.st_dev && err.st_ino == out.st_ino)
+		return TO_LOG;
+	return is_file ? TO_FILE : TO_PIPE;
+}
+
+/*
+ * Returns 0 if the task allows step_files_lost. Otherwise it prints the reason and returns 1, and the agent fails the attempt,
+ * because a pipeline or a script may ignore the step's exit status.
+ */
+__attribute__((format(printf, 2, 3))) static int step_refuse(struct step *step, const char *format, ...)
+{
+	char why[DTSS_DETAIL_LEN_MAX + 1];
+	va_list args;
+
+	va_start(args, format);
+	vsnprintf(why, sizeof why, format, args);
+	va_end(args);
+	if (step_request(step, '-', why, strlen(why)) == '=')
 		return 0;
-	inode = st.st_ino;
-	return step_request(step, '|', (const char *)&inode, sizeof inode) == '!';
+	say("%s", why);
+	return 1;
 }
 
-/* Prints the recorded output of a completed step, or warns if the script expects output that was not recorded. */
-static void step_skip(struct step *step, const char *name, int keep)
+/* Returns 1 if the step must not run, because its output would be missing once a retry skips it. */
+static int refuses_destination(struct step *step, const char *name, enum destination to)
 {
-	const char *output = step->message + 1;
-	const int wrote_file = step->len == sizeof STEP_WROTE_FILE && strcmp(output, STEP_WROTE_FILE) == 0;
+	if (to == TO_FILE)
+		return step_refuse(step,
+				   "step \"%.40s\" writes to a file, which a retry would empty when it skips the step; "
+				   "redirect inside the step: -- sh -c 'COMMAND >FILE'; for a log, use >>",
+				   name);
+	if (to == TO_PIPE)
+		return step_refuse(
+			step,
+			"step \"%.40s\" writes to a pipe or $(...), which gets nothing when a retry skips the step; "
+			"use --keep, or move the pipe inside the step; for a log, use --allow step_files_lost",
+			name);
+	return 0;
+}
 
-	if (wrote_file)
-		say("warning: step %s was skipped, so the file that its output is redirected to lacks that output; "
-		    "redirect inside the step: dtss step %s -- sh -c 'COMMAND >FILE'",
-		    name, name);
-	else if (step->len > 1)
+/* Prints the recorded output of a completed step, which is in the agent's last message. Returns the exit status. */
+static int step_skip(struct step *step, const char *name, enum destination to)
+{
+	const int wrote_file = step->len == sizeof STEP_WROTE_FILE && strcmp(step->message + 1, STEP_WROTE_FILE) == 0;
+
+	if (step->len > 1 && !wrote_file)
 		fwrite(step->message + 1, 1, step->len - 1, stdout);
-	else if (!keep && stdout_is_piped(step))
-		say("warning: step %s was skipped, so the pipe or $(...) that reads its output gets nothing; use --keep, "
-		    "or move the pipe inside the step: dtss step %s -- bash -eo pipefail -c 'COMMAND | COMMAND'",
-		    name, name);
+	else if (wrote_file || to == TO_FILE || to == TO_PIPE)
+		return step_refuse(step, STEP_OUTPUT_LOST, name) ? STEP_NOT_RUN : EXIT_SUCCESS;
+	else if (to == TO_LOG)
+		say("step %s was completed by an earlier attempt, and is skipped", name);
+	return EXIT_SUCCESS;
 }
 
 static int step_do(struct step *step, char **argv, int keep)
 {
-	const off_t size = stdout_file_size();
 	const int status = step_run(step, argv, keep);
 
 	if (step->too_long)
@@ -200,9 +239,6 @@ static int step_do(struct step *step, char **argv, int keep)
 		fwrite(step->value, 1, step->value_len, stdout);
 		return status ? status : STEP_NOT_RUN;
 	}
-	if (!keep && stdout_file_size() != size)
-		return step_ask(step, '+', STEP_WROTE_FILE, strlen(STEP_WROTE_FILE)) == '=' ? EXIT_SUCCESS :
-											      STEP_NOT_RUN;
 	if (step_ask(step, '+', step->value, step->value_len) != '=')
 		return STEP_NOT_RUN;
 	fwrite(step->value, 1, step->value_len, stdout);
@@ -305,14 +341,16 @@ int step_command(const char *name, char **argv, int keep)
 		step_exec(argv);
 	}
 	if (step_connect(&step, path, "the step was not run") == 0) {
+		const enum destination to = keep ? TO_HARMLESS : destination_of_stdout(&step);
+
 		step_describe(&step, argv);
 		switch (step_ask(&step, '?', name, strlen(name))) {
 		case '=':
-			step_skip(&step, name, keep);
-			status = EXIT_SUCCESS;
+			status = step_skip(&step, name, to);
 			break;
 		case '!':
-			status = step_do(&step, argv, keep);
+			if (!refuses_destination(&step, name, to))
+				status = step_do(&step, argv, keep);
 			break;
 		}
 	}

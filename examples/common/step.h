@@ -10,7 +10,7 @@
 /* In the stream of steps, a record of this name describes the step before it; see dtss_steps(7). No step can have the name. */
 #define STEP_DETAILS "#"
 
-/* The value of a step that wrote to a redirected file without --keep. Stored steps have it, so it must not change. */
+/* data 0.9: the value of a step that wrote to a redirected file without --keep. */
 #define STEP_WROTE_FILE "dtss: this step was skipped, and its output had not been recorded\n"
 
 /* The task's side of steps, for dtss and for the program that the agent mounts into containers. An int is an exit status. */

@@ -5,12 +5,17 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* How an agent and a rehearsal check that a step which they skip has had the same command. */
+/* How an agent and a rehearsal check that a step can be skipped. */
 
 /* The error for a step that was completed with another command. It takes the step's name. */
 #define STEP_OTHER_COMMAND                                                                                             \
 	"step \"%.60s\" was completed with another command; in a loop, put the item into the step's name, "            \
 	"and expand a variable that differs between attempts inside the step: -- sh -c '... $VARIABLE'"
+
+/* The error for a step that was completed, but whose output or files no longer exist. It takes the step's name. */
+#define STEP_OUTPUT_LOST                                                                                               \
+	"step \"%.40s\" cannot be skipped, because its output or temporary files ended with an earlier attempt; "      \
+	"rename it to run it again, or use --allow step_files_lost"
 
 /*
  * Continues a text_hash() with one argument of len bytes. The first own_len bytes of own are the path of the attempt's own

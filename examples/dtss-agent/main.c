@@ -222,6 +222,13 @@ static const char *set_cache_size(const struct option_arg *arg)
 		       "expected a size of up to 1T, such as 500M or 20G, or 0";
 }
 
+static const char *set_kept_size(const struct option_arg *arg)
+{
+	int64_t *bytes = &((struct settings *)arg->ctx)->kept_bytes;
+
+	return units_amount(arg->value, INT64_MAX, bytes) == 0 ? NULL : "expected a size, such as 500M or 20G";
+}
+
 static const char *set_state_home(const struct option_arg *arg)
 {
 	((struct settings *)arg->ctx)->state_home = arg->value;
@@ -285,6 +292,8 @@ static const struct option_def defs[] = {
 	{ "cache-size", "SIZE",
 	  "cache up to SIZE of received uploads and artifacts; 0 disables the cache (default: 10G)",
 	  .set = set_cache_size },
+	{ "kept-size", "SIZE", "keep up to SIZE of the tasks' undeclared files (default: half of the free disk space)",
+	  .set = set_kept_size },
 	{ "path", "DIR:DIR", "look for the tasks' programs in these directories (default: " PATH_DEFAULT ")",
 	  .set = set_path },
 	{ "state-home", "DIR", "set XDG_STATE_HOME to DIR for tasks that run as the agent's user (default: unset)",
@@ -350,7 +359,7 @@ static const struct option_group groups[] = {
 	  "server join install defaults token-file ca client-cert client-key retry-tls name poll address" },
 	{ "Capacity", "slots prefetch queues tags resource enforce" },
 	{ "Task execution",
-	  "user users users-file allow-root secrets-dir allow-shared-secrets work-dir cache-size path state-home grace file-quiet" },
+	  "user users users-file allow-root secrets-dir allow-shared-secrets work-dir cache-size kept-size path state-home grace file-quiet" },
 	{ "Containers", "container-engine allow-volume allow-host-network image-user pull-timeout" },
 	{ "Logging", "log-format log-file" },
 	{ NULL, NULL },

@@ -37,6 +37,8 @@ struct courier {
 	int (*repeats)(void *ctx, uint64_t failing_ms);
 	/* Names a link through which a wildcard of an upload has selected files outside the tree. */
 	void (*left_tree)(void *ctx, const char *link);
+	/* Names a file whose content the scheduler has just confirmed. The path is relative to the current directory. */
+	void (*sent)(void *ctx, const char *path);
 	/* Lends the multi handle for the next call, so that it uses the caller's connections. */
 	CURLM *(*borrow_multi)(void);
 	uint64_t retry_ms; /* how long requests are repeated while none succeeds */
@@ -46,7 +48,7 @@ struct courier {
 	int write_err;          /* the errno with which a received file could not be written */
 	char code[24];          /* of the last failed request, such as "FENCED"; "": the response had none */
 	char loose_link[128];   /* the first link in the last bundle that was sent without its target; "": none */
-	int link_dangles;       /* 1: its target does not exist. Such a link comes before any other. */
+	int lacks_file; /* 1: that link stands for a file that the bundle should have. Such a link comes first. */
 	struct courier_state *state;
 };
 
@@ -60,10 +62,10 @@ void courier_fini(struct courier *c);
 int courier_get(struct courier *c, const char *path, char **ret_body, size_t *ret_len);
 
 enum bundle_flag {
-	BUNDLE_FOLLOW = 1,   /* Follow the links that a pattern leads through, as for uploads. */
-	BUNDLE_PARTIAL = 2,  /* Leave out what is missing or unreadable, as for a failed attempt. */
-	BUNDLE_FORCE = 4,    /* Replace different files. */
-	BUNDLE_CONTAINER = 8 /* The tree comes from a container, where paths outside the tree mean other files. */
+	BUNDLE_FOLLOW = 1,    /* Follow the links that a pattern leads through, as for uploads. */
+	BUNDLE_PARTIAL = 2,   /* Leave out what is missing or unreadable, as for a failed attempt. */
+	BUNDLE_FORCE = 4,     /* Replace different files. */
+	BUNDLE_UNDECLARED = 8 /* These are undeclared files: each pattern is an exact path, and links stay links. */
 };
 
 struct bundle_source {

@@ -214,6 +214,24 @@ int manifest_check(const struct manifest *m, const char *const *patterns, size_t
 	return 0;
 }
 
+int manifest_path_is_hidden(const char *path)
+{
+	return path[0] == '.' || strstr(path, "/.") != NULL;
+}
+
+/* No pattern limits these files, and a download must not bring a file such as .git/hooks/pre-commit. */
+int manifest_check_undeclared(const struct manifest *m, struct problem *p)
+{
+	if (m->bytes > UNDECLARED_BYTES_MAX)
+		return problem_set(p, DTSS_E_INVALID, "the worker sent more than 64 MiB of undeclared files");
+	for (size_t i = 0; i < m->entry_count; i++)
+		if (manifest_path_is_hidden(m->entries[i].name))
+			return problem_set(p, DTSS_E_INVALID,
+					   "the worker sent the dot file \"%.200s\", which the task has not declared",
+					   m->entries[i].name);
+	return manifest_check(m, NULL, 0, p);
+}
+
 void manifest_fini(struct manifest *m)
 {
 	free(m->text);

@@ -26,6 +26,7 @@
 #define MODES_BYTES_MAX (sizeof "m 0 " + MODE_LEN * (size_t)BUNDLE_ENTRIES_MAX)
 #define BUNDLE_BYTES_MAX (UINT64_C(64) << 30)
 #define BUNDLE_PATH_LEN_MAX 1024
+#define UNDECLARED_BYTES_MAX (UINT64_C(64) << 20) /* of all undeclared files of an attempt; see dtss_files(7) */
 
 /* The header with which a scheduler tells an agent that a dependency declares artifacts. */
 #define ARTIFACTS_HEADER "Dtss-Artifacts"
@@ -78,6 +79,10 @@ int manifest_parse(struct manifest *m, char *text, size_t len, struct problem *p
  * DTSS_E_INVALID with the problem. data 0.4: stored manifests may fail this check, so manifest_parse() omits it.
  */
 int manifest_check(const struct manifest *m, const char *const *patterns, size_t count, struct problem *p);
+/* Checks likewise that the entries may be undeclared files: none is hidden, and together they fit UNDECLARED_BYTES_MAX. */
+int manifest_check_undeclared(const struct manifest *m, struct problem *p);
+/* Returns 1 if a component of the path starts with a dot. */
+int manifest_path_is_hidden(const char *path);
 void manifest_fini(struct manifest *m);
 int manifest_path_is_valid(const char *path);
 

@@ -25,6 +25,7 @@ struct walk {
 	size_t matches;
 	char path[PATH_LEN_MAX]; /* starts with "." */
 	struct tree_roots roots; /* the directory as a task sees it, and without links */
+	int is_matching;         /* 1: path is the match of a pattern, and not an entry below one. */
 	const char *alias;       /* the name under which path is added, or NULL */
 };
 
@@ -58,11 +59,16 @@ static int deduplicate(struct walk *w)
 
 	if (s->count > 1)
 		qsort(s->entries, s->count, sizeof *s->entries, compare);
-	for (size_t i = 0; i < s->count; i++)
-		if (kept == 0 || compare(&s->entries[kept - 1], &s->entries[i]) != 0)
+	for (size_t i = 0; i < s->count; i++) {
+		struct scanned *last = kept > 0 ? &s->entries[kept - 1] : NULL;
+
+		if (!last || compare(last, &s->entries[i]) != 0)
 			s->entries[kept++] = s->entries[i];
-		else if (s->entries[kept - 1].record.type == RECORD_LINK)
-			s->entries[kept - 1] = s->entries[i];
+		else if (last->record.type == RECORD_LINK && s->entries[i].record.type == RECORD_LINK)
+			last->is_named |= s->entries[i].is_named;
+		else if (last->record.type == RECORD_LINK)
+			*last = s->entries[i];
+	}
 	s->count = kept;
 	s->bytes = 0;
 	for (size_t i = 0; i < kept && s->bytes <= BUNDLE_BYTES_MAX; i++)
@@ -122,9 +128,14 @@ static int add_entry(struct walk *w, const char *path, const struct stat *st, co
 	if (!r.name || !source || (target && !r.target) ||
 	    grow_array(&s->entries, &s->cap, s->count + 1, sizeof *s->entries) != 0)
 		return problem_set(&w->courier->problem, DTSS_E_NOMEM, "out of memory");
-	s->entries[s->count++] = (struct scanned){
-		r, source, 0, st->st_dev, st->st_ino, stat_modified(st), target ? 0777 : st->st_mode
-	};
+	s->entries[s->count++] = (struct scanned){ r,
+						   source,
+						   0,
+						   target && w->is_matching,
+						   st->st_dev,
+						   st->st_ino,
+						   stat_modified(st),
+						   target ? 0777 : st->st_mode };
 	return s->count > BUNDLE_ENTRIES_MAX * 3 / 2 ? deduplicate(w) : courier_tick(w->courier);
 }
 
@@ -198,6 +209,7 @@ static int visit(struct walk *w, const char *rest, enum follow follow)
 		rc = rc == 0 && target[0] && w->matches > before ? add_entry(w, w->path, &st, NULL) : rc;
 	} else {
 		w->matches++;
+		w->is_matching = !S_ISDIR(st.st_mode);
 		if (S_ISDIR(st.st_mode))
 			rc = add_tree(w);
 		else
@@ -335,12 +347,12 @@ static int settle_links(struct walk *w)
 	return rc;
 }
 
-/* A relative link may also reach an entry through other links. In an upload, a link that dangles already is no mistake. */
+/* A relative link may also reach an entry through other links. An uploaded directory may have a link that dangles already. */
 static int is_loose(struct walk *w, const struct scanned *e)
 {
 	if (!e->record.target)
 		return 0;
-	if ((w->flags & BUNDLE_FOLLOW) && access(e->source, F_OK) != 0)
+	if ((w->flags & BUNDLE_FOLLOW) && !e->is_named && access(e->source, F_OK) != 0)
 		return 0;
 	if (is_intact(w, e, NULL, w->scan->count))
 		return 0;
@@ -350,33 +362,38 @@ static int is_loose(struct walk *w, const struct scanned *e)
 			compare);
 }
 
-static int is_dangling(struct walk *w, const struct scanned *e)
+/*
+ * A directory is preserved with its links, even if they dangle or lead out of the tree. But a link that a pattern names must
+ * provide a file, and a link that works inside the tree must not break.
+ */
+static int lacks_file(struct walk *w, const struct scanned *loose)
 {
-	const int err = resolve_path(&w->roots, e->source, w->path);
-
-	if (err == EXDEV && !(w->flags & BUNDLE_CONTAINER))
-		return access(e->source, F_OK) != 0 && errno == ENOENT;
-	return err == ENOENT;
+	return loose->is_named || resolve_path(&w->roots, loose->source, w->path) == 0;
 }
 
 static int scan_all(struct tree_scan *scan, struct courier *c, const struct bundle_source *source, int copies_targets)
 {
 	char cwd[PATH_LEN_MAX];
-	struct walk w = { scan, c, source->flags, 0, ".", { { source->task_dir, getcwd(cwd, sizeof cwd) } }, NULL };
+	struct walk w = { .scan = scan,
+			  .courier = c,
+			  .flags = source->flags,
+			  .path = ".",
+			  .roots = { { source->task_dir, getcwd(cwd, sizeof cwd) } } };
 	int rc = 0;
 
 	*scan = (struct tree_scan){ 0 };
 	for (size_t i = 0; rc == 0 && i < source->count; i++)
-		rc = scan_pattern(&w, source->patterns[i]);
+		rc = source->flags & BUNDLE_UNDECLARED ? visit_child(&w, source->patterns[i], "", FOLLOW_NONE) :
+							 scan_pattern(&w, source->patterns[i]);
 	rc = rc != 0 ? rc : deduplicate(&w);
 	rc = rc != 0 || !copies_targets ? rc : settle_links(&w);
 	c->loose_link[0] = '\0';
-	c->link_dangles = 0;
-	for (size_t i = 0; rc == 0 && !c->link_dangles && i < scan->count; i++) {
+	c->lacks_file = 0;
+	for (size_t i = 0; rc == 0 && !c->lacks_file && i < scan->count; i++) {
 		if (!is_loose(&w, &scan->entries[i]))
 			continue;
-		c->link_dangles = is_dangling(&w, &scan->entries[i]);
-		if (c->link_dangles || !c->loose_link[0])
+		c->lacks_file = lacks_file(&w, &scan->entries[i]);
+		if (c->lacks_file || !c->loose_link[0])
 			snprintf(c->loose_link, sizeof c->loose_link, "%s", scan->entries[i].record.name);
 	}
 	return rc;
@@ -384,7 +401,8 @@ static int scan_all(struct tree_scan *scan, struct courier *c, const struct bund
 
 int tree_scan(struct tree_scan *scan, struct courier *c, const struct bundle_source *source)
 {
-	const int copies_targets = !(source->flags & BUNDLE_FOLLOW), rc = scan_all(scan, c, source, copies_targets);
+	const int copies_targets = !(source->flags & (BUNDLE_FOLLOW | BUNDLE_UNDECLARED));
+	const int rc = scan_all(scan, c, source, copies_targets);
 
 	if (!copies_targets || (rc != DTSS_E_INVALID && rc != DTSS_E_TOO_BIG))
 		return rc;

@@ -12,6 +12,7 @@ struct scanned {
 	struct manifest_record record; /* first, so that an entry can be compared with a record */
 	const char *source; /* the path to read, which differs from the name if a link is replaced by its target */
 	int is_checked;     /* 1: settle_links() has seen it. */
+	int is_named;       /* 1: it is a link that a pattern has matched, and not only a part of a directory. */
 	dev_t device;       /* These three show whether the file changes before it has been read. */
 	ino_t inode;
 	struct timespec modified;
@@ -25,10 +26,13 @@ struct tree_scan {
 	struct arena names;
 };
 
-/* Identifies a file as a task has received it. The ctime is not used, because a script often makes an upload executable. */
-static inline uint64_t received_hash(const char *path, const struct stat *st, int is_upload)
+/*
+ * Identifies a version of a file. origin is 1 for an upload and 0 for a dependency's artifact. The ctime is not used, because a
+ * script often makes an upload executable.
+ */
+static inline uint64_t received_hash(const char *path, const struct stat *st, int origin)
 {
-	const int64_t stamp[] = { st->st_size, stat_modified(st).tv_sec, stat_modified(st).tv_nsec, is_upload };
+	const int64_t stamp[] = { st->st_size, stat_modified(st).tv_sec, stat_modified(st).tv_nsec, origin };
 
 	return text_hash(text_hash(TEXT_HASH, path, strlen(path)), stamp, sizeof stamp);
 }

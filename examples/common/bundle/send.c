@@ -124,10 +124,10 @@ static int list_entries(struct sending *s)
 }
 
 /* The scheduler refuses here what it could not store, before anything is read. */
-static int announce(struct sending *s)
+static int announce(struct sending *s, unsigned flags)
 {
-	courier_queue(current(s), "GET", "/files?bytes=%llu&upload=%d", (unsigned long long)s->scan.bytes,
-		      strcmp(s->path, "/files/uploads") == 0);
+	courier_queue(current(s), "GET", "/files?bytes=%llu&upload=%d%s", (unsigned long long)s->scan.bytes,
+		      strcmp(s->path, "/files/uploads") == 0, flags & BUNDLE_UNDECLARED ? "&undeclared=1" : "");
 	return courier_wait(s->courier, current(s));
 }
 
@@ -183,6 +183,16 @@ static int commit(struct sending *s, char ret_id[BUNDLE_ID_CAP])
 	return rc;
 }
 
+static void report_sent(const struct sending *s)
+{
+	for (size_t i = 0; i < s->scan.count; i++) {
+		const char *path = s->scan.entries[i].source;
+
+		if (s->scan.entries[i].record.type != RECORD_DIRECTORY)
+			s->courier->sent(s->courier->ctx, strncmp(path, "./", 2) == 0 ? path + 2 : path);
+	}
+}
+
 static int send_once(struct courier *c, const struct bundle_source *source, const char *path,
 		     char ret_id[BUNDLE_ID_CAP], struct bundle_packed *packed)
 {
@@ -197,13 +207,15 @@ static int send_once(struct courier *c, const struct bundle_source *source, cons
 	if (rc == 0 && packed && s.scan.bytes + s.manifest.len >= OFFER_MIN)
 		rc = problem_set(&c->problem, DTSS_E_TOO_BIG, "the files are too large to be packed");
 	if (rc == 0 && path)
-		rc = announce(&s);
+		rc = announce(&s, source->flags);
 	for (size_t i = 0; rc == 0 && i < s.scan.count; i++)
 		rc = send_file(&s, &s.scan.entries[i]);
 	if (rc == 0)
 		rc = flush(&s);
 	if (rc == 0)
 		rc = commit(&s, ret_id);
+	if (rc == 0 && path && c->sent)
+		report_sent(&s);
 	if (rc == 0 && packed) {
 		if (s.blocks > 0)
 			text_add(&packed->block, c->state->parcels[0].body, (size_t)s.scan.bytes);

@@ -12,6 +12,9 @@
 #include "dtss-agent/container/container.h"
 #include "dtss-agent/container/init/protocol.h"
 #include "dtss-agent/files/child.h"
+#include "dtss-agent/files/copies.h"
+#include "dtss-agent/files/kept.h"
+#include "dtss-agent/files/undeclared.h"
 #include "dtss-agent/files/unsent.h"
 
 #define PREVIOUS_EXCUSE_MS 120000 /* A command that runs on for longer has ignored the failed download. */
@@ -22,6 +25,7 @@ int attempt_files_prepare(struct attempt *a, const struct dtss_task_spec *spec)
 
 	f->has_uploads = spec->uploads && spec->uploads[0];
 	f->has_artifacts = spec->artifact_count > 0;
+	f->stores_undeclared = spec->artifact_count == 0 && spec->secret_count == 0;
 	a->steps.previous = a->kin.attempt > 1 ? PREVIOUS_SKIPPED : PREVIOUS_UNKNOWN;
 	f->has_cwd = spec->cwd && spec->cwd[0];
 	f->is_condition = spec->run_if || spec->run_unless;
@@ -36,7 +40,7 @@ void attempt_files_fini(struct attempt *a)
 
 	tool_fini(&a->files.child);
 	text_fini(&a->files.patterns);
-	if (a->files.phase != FILES_NONE && a->dir && asprintf(&path, "%s" CHILD_RECEIVED, a->dir) > 0) {
+	if (a->files.phase != FILES_NONE && a->dir && asprintf(&path, "%s" COPIES_SUFFIX, a->dir) > 0) {
 		(void)unlink(path); /* Safe to delete: the agent has written it, and only this attempt reads it. */
 		free(path);
 	}
@@ -126,6 +130,13 @@ static void end_without_checkpoint(const struct attempts *all, struct attempt *a
 	attempt_note(all, a, why);
 	attempt_remark(a, "%s", why);
 	text_fini(&a->files.patterns);
+	a->files.is_disposable = 1;
+}
+
+/* An attempt that runs in the submitter's directory has a name for its own, but has not created it. */
+static int has_directory(const struct attempt *a)
+{
+	return a->dir && (a->files.phase != FILES_NONE || attempt_has_own_directory(a));
 }
 
 int attempt_files_send(struct attempts *all, struct attempt *a)
@@ -145,19 +156,42 @@ int attempt_files_send(struct attempts *all, struct attempt *a)
 		attempt_remark(a, "%s", a->steps.over); /* The script has ignored this error. */
 		refuse_success(a);
 	}
-	if (f->phase != FILES_NONE)
-		f->phase = FILES_SENDING;
-	else if (a->dir && attempt_has_own_directory(a))
-		attempt_report_leftovers(all, a, leftover_list(a->dir));
-	return f->phase == FILES_SENDING;
+	f->is_disposable = f->patterns.len == 0 && (!has_directory(a) || undeclared_is_empty(a->dir));
+	if (f->is_disposable)
+		return 0;
+	f->phase = FILES_SENDING;
+	return 1;
+}
+
+/* The place on the worker comes first, because the end of a long message is cut. */
+static void account_for_undeclared(struct attempt *a)
+{
+	const size_t stored = a->files.undeclared_count;
+	char path[KEPT_PATH_CAP];
+
+	if (!a->files.is_disposable && has_directory(a) && !undeclared_is_empty(a->dir)) {
+		const int err = kept_add(a->dir, a->kin.task, a->kin.attempt, path);
+
+		if (err)
+			attempt_remark(a, "the worker cannot keep the task's undeclared files: %s", strerror(err));
+		else
+			attempt_remark(a, "the worker keeps files for %d days in %s", UNSENT_DAYS, path);
+	}
+	if (stored > 0 && attempt_has_succeeded(a))
+		attempt_remark(a, "stored %zu file%s, see dtss artifacts %llu", stored, stored == 1 ? "" : "s",
+			       (unsigned long long)a->kin.task);
 }
 
 void attempt_files_judge(struct attempt *a)
 {
 	if (a->files.phase != FILES_NONE && a->dir)
 		unsent_unmark(a->dir);
-	if (a->files.patterns.len == 0 || !has_output(a))
+	if (!has_output(a))
 		return;
+	if (a->files.patterns.len == 0) {
+		account_for_undeclared(a);
+		return;
+	}
 	if (attempt_has_succeeded(a)) {
 		a->outcome.cause = DTSS_CAUSE_RELEASED;
 		attempt_remark(a, "the command succeeded, but its artifacts were not stored");
@@ -198,6 +232,8 @@ static int start_child(const struct attempts *all, struct attempt *a)
 		.is_partial = !attempt_has_succeeded(a),
 		.has_uploads = f->has_uploads,
 		.has_container = a->container != NULL,
+		.stores_undeclared = f->stores_undeclared,
+		.allows_links = (a->warnings.allow & DTSS_WARNING_BIT(DTSS_WARNING_LITERAL_VALUE)) != 0,
 		.drops = account->drop,
 		.uid = account->uid,
 		.gid = account->gid,
@@ -247,9 +283,15 @@ static const char *masked(const struct attempt *a, const char *why)
 	return secrets_find(&a->secrets, why, strlen(why)) ? "cannot transfer the file " MASK_TEXT : why;
 }
 
+/* Returns 1 if the transfer has no artifacts to store, so that it must neither wait nor fail the attempt. */
+static int is_optional(const struct attempt_files *f)
+{
+	return f->phase == FILES_SENDING && f->patterns.len == 0;
+}
+
 /*
- * Safe to delete: the attempt ends after this, and its directory is removed. Either the scheduler has confirmed the artifacts,
- * or the task's own files are at fault and it fails, or the patterns remain and attempt_files_judge() keeps the directory.
+ * The patterns are cleared once the scheduler has confirmed the artifacts, or the task's own files are at fault and it fails.
+ * If they remain, attempt_files_judge() keeps the whole directory.
  */
 static void finish(struct attempts *all, struct attempt *a, enum child_verdict verdict, const char *why)
 {
@@ -257,6 +299,9 @@ static void finish(struct attempts *all, struct attempt *a, enum child_verdict v
 	const int was_sending = f->phase == FILES_SENDING;
 	char cut[DTSS_DETAIL_LEN_MAX + 1 - USAGE_ROOM];
 
+	if (is_optional(f) && verdict != CHILD_SUCCEEDED)
+		log_about(LOG_INFO, a->kin.task, NULL, "task %llu: %s", (unsigned long long)a->kin.task,
+			  masked(a, why));
 	tool_fini(&f->child); /* Safe to kill: it is our own child, and a partial transfer is never used. */
 	f->phase = FILES_READY;
 	f->began_ns = 0;
@@ -331,6 +376,8 @@ static int give_up(struct attempts *all, struct attempt *a, uint64_t now_ns)
 
 	if (f->stop_cause == DTSS_CAUSE_CANCEL)
 		limit(f, now_ns + TRANSFER_STOPPED_MS * NS_PER_MS);
+	if (is_optional(f))
+		limit(f, f->began_ns + UNDECLARED_MS_MAX * NS_PER_MS);
 	is_stopped = is_sending && f->until_ns && now_ns >= f->until_ns;
 	if (!is_stopped && now_ns - f->began_ns < max_ms * NS_PER_MS)
 		return 0;
@@ -343,7 +390,9 @@ static int give_up(struct attempts *all, struct attempt *a, uint64_t now_ns)
 /* Artifacts, which may be a checkpoint for the next attempt, wait through any failure that is not the task's own. */
 static int may_restart(const struct attempt *a, enum child_verdict verdict)
 {
-	if (a->files.phase == FILES_SENDING && a->files.patterns.len > 0)
+	if (is_optional(&a->files))
+		return 0;
+	if (a->files.phase == FILES_SENDING)
 		return verdict == CHILD_UNABLE || verdict == CHILD_UNAVAILABLE;
 	/* As for a result, time in which no scheduler leads does not count. */
 	return verdict == CHILD_UNAVAILABLE && a->result.moved_ns > a->files.child_ns;
@@ -385,15 +434,14 @@ void attempt_files_step(struct attempts *all, struct attempt *a, uint64_t now_ns
 	if (has_ended && !may_restart(a, report.verdict)) {
 		if (report.other_item[0])
 			warnings_add(&a->warnings, NULL, DTSS_WARNING_ITEM_MISMATCH, report.other_item);
-		if (report.link_dangles)
-			attempt_warn_of_dangling_link(all, a, report.loose_link);
-		else if (report.loose_link[0])
+		if (report.loose_link[0])
 			attempt_note_loose_link(all, a, report.loose_link);
-		attempt_report_leftovers(all, a, &report.leftovers);
+		f->is_disposable = report.is_disposable;
+		f->undeclared_count = report.undeclared_count;
 		finish(all, a, report.verdict, report.why);
 		return;
 	}
-	if (report.verdict != CHILD_FAILED && report.verdict != CHILD_STOPPED)
+	if (!is_optional(f) && report.verdict != CHILD_FAILED && report.verdict != CHILD_STOPPED)
 		note_wait(a, report.why);
 	if (has_ended) {
 		const uint64_t pause_ns = (now_ns - f->began_ns) / 2;

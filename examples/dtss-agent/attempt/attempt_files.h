@@ -5,7 +5,6 @@
 #include <dtss.h>
 #include "common/text.h"
 #include "dtss-agent/exec/tool.h"
-#include "dtss-agent/files/leftover.h"
 
 /* Files are received in ATTEMPT_INTENDED and sent in ATTEMPT_DELIVERING, when the task's timeout is not running. */
 enum files_phase { FILES_NONE, FILES_RECEIVING, FILES_READY, FILES_SENDING };
@@ -13,11 +12,14 @@ enum files_phase { FILES_NONE, FILES_RECEIVING, FILES_READY, FILES_SENDING };
 struct attempt_files {
 	enum files_phase phase;
 	int has_uploads, has_artifacts, has_cwd, is_condition;
-	struct text patterns; /* of the artifacts that are still to be stored; each ends with a NUL */
-	int err;              /* why the command cannot start */
-	int is_waiting;       /* 1: capacity_count_waiting() has counted it. The next program counts it anew. */
-	int is_refused;       /* 1: the scheduler no longer accepts the attempt's fencing token. */
-	uint8_t previous;     /* the enum previous with which the command has ended */
+	struct text patterns;  /* of the artifacts that are still to be stored; each ends with a NUL */
+	int stores_undeclared; /* 1: the task has neither artifacts nor secrets, so its files go to the file storage. */
+	int is_disposable;     /* 1: deleting the task's directory loses nothing. */
+	size_t undeclared_count; /* of the undeclared files that have been stored */
+	int err;                 /* why the command cannot start */
+	int is_waiting;          /* 1: capacity_count_waiting() has counted it. The next program counts it anew. */
+	int is_refused;          /* 1: the scheduler no longer accepts the attempt's fencing token. */
+	uint8_t previous;        /* the enum previous with which the command has ended */
 	uint32_t stop_cause;
 	struct tool child;
 	size_t input_len;  /* of the child */
@@ -46,9 +48,9 @@ void attempts_refuse_transfers(struct attempts *all, uint64_t fence);
 void attempts_limit_transfers(struct attempts *all, uint64_t end_ns);
 /* Returns the attempts that are receiving files to the scheduler. The cache keeps what has arrived. */
 void attempts_release_receiving(struct attempts *all, uint64_t now_ns);
-/* If the artifacts have not been stored, this withdraws a success and keeps the files; see files/unsent.h. */
+/* Keeps the files that have not been stored, and withdraws a success if they are artifacts; see files/unsent.h and kept.h. */
 void attempt_files_judge(struct attempt *a);
-/* Fails an attempt whose step was refused for its command, even if the script has ignored that error. */
+/* Fails an attempt whose step was refused, even if the script has ignored that error. */
 void attempt_check_steps(struct attempt *a);
 void attempt_files_fini(struct attempt *a);
 
@@ -56,10 +58,6 @@ void attempt_files_fini(struct attempt *a);
 void attempt_note(const struct attempts *all, struct attempt *a, const char *text);
 /* Warns in the task's stderr that this artifact is a link whose target is not stored. */
 void attempt_note_loose_link(const struct attempts *all, struct attempt *a, const char *link);
-/* Warns of an artifact that is a link to nothing. */
-void attempt_warn_of_dangling_link(const struct attempts *all, struct attempt *a, const char *link);
-/* Turns what leftover_find() has found into warnings, or into a note in the task's stderr. */
-void attempt_report_leftovers(const struct attempts *all, struct attempt *a, const struct leftovers *found);
 /* Returns 1 if the attempt has failed for lack of a program or script that --upload could provide. */
 int attempt_lacks_upload(const struct attempt *a);
 

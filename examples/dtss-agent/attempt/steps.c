@@ -11,13 +11,15 @@
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include "common/bundle/scan.h"
 #include "common/limits.h"
 #include "common/step.h"
 #include "common/step_command.h"
 #include "common/unix_path.h"
 #include "dtss-agent/base/limits.h"
-#include "dtss-agent/files/child.h"
+#include "dtss-agent/files/copies.h"
 #include "dtss-agent/net/denied.h"
+#include "dtss-agent/secret/mask.h"
 
 enum client_state {
 	CLIENT_SILENT = 0, /* it has not asked yet */
@@ -32,7 +34,7 @@ struct steps_client {
 	enum client_state state;
 	size_t end;                       /* of its record in the book */
 	uint32_t hash;                    /* of its command and arguments; 0: they are unknown */
-	size_t files;                     /* in the temporary directory when it began */
+	uint64_t files;                   /* the files_fingerprint() when it began */
 	char name[DTSS_NAME_LEN_MAX + 1]; /* with its number, from CLIENT_WORKS on */
 };
 
@@ -161,7 +163,7 @@ static const char *book_add(struct steps *s, const struct dtss_step *step)
 	return NULL;
 }
 
-/* ---- the details of a step: 32 bits, little-endian, with its hash, plus 1 if it created temporary files ---- */
+/* ---- the details of a step: 32 bits, little-endian, with its hash, plus 1 if it changed temporary files ---- */
 
 /* An argument with a secret is left out, because the hash is stored and would confirm a guess. */
 static uint32_t details_hash(const struct steps *s, const char *arguments, size_t len)
@@ -179,14 +181,40 @@ static uint32_t details_hash(const struct steps *s, const char *arguments, size_
 	return (uint32_t)(hash ^ hash >> 32) & ~1U;
 }
 
-static size_t count_files(const struct steps *s)
+struct fingerprint {
+	uint64_t sum;
+	size_t entries;
+};
+
+/* A directory's time changes even if a file in it has only come and gone, so only its name counts. */
+static int fingerprint_entry(void *ctx, const struct walk_entry *entry)
 {
-	return s->dir ? leftover_list(s->dir)->count : 0;
+	struct fingerprint *f = ctx;
+
+	f->sum += S_ISDIR(entry->st.st_mode) ? text_hash(TEXT_HASH, entry->path, strlen(entry->path)) :
+					       received_hash(entry->path, &entry->st, 0);
+	return ++f->entries > STEP_FILES_LOOK_MAX;
+}
+
+/* Returns a hash of the files that end with the attempt: its result and its temporary directory. 0: they cannot all be read. */
+static uint64_t files_fingerprint(const struct steps *s)
+{
+	struct fingerprint f = { 0 };
+	char result[PATH_LEN_MAX];
+	struct stat st;
+
+	snprintf(result, sizeof result, "%.*s/result", (int)(strrchr(s->path, '/') - s->path), s->path);
+	if (lstat(result, &st) == 0)
+		f.sum = received_hash("", &st, 0);
+	if (s->dir && !walk_tree(s->dir, fingerprint_entry, &f))
+		return 0;
+	return f.sum ? f.sum : 1;
 }
 
 static void details_add(struct steps *s, const struct steps_client *c)
 {
-	const uint32_t value = htole32(c->hash | (count_files(s) > c->files));
+	const int has_changed_files = c->files == 0 || files_fingerprint(s) != c->files;
+	const uint32_t value = htole32(c->hash | (uint32_t)has_changed_files);
 
 	if (c->hash) /* If this fails, the step is skipped without a check. */
 		(void)book_add(s, &(struct dtss_step){ STEP_DETAILS, &value, sizeof value });
@@ -213,14 +241,18 @@ static int has_other_command(const struct steps *s, const struct steps_client *c
 	return c->hash && hash && c->hash != hash;
 }
 
-/* Warns if skipping this step of the book probably loses files. */
-static void warn_of_files(const struct steps *s, const struct steps_client *c, struct dtss_step step)
+static int allows_lost_files(const struct steps *s)
+{
+	return (s->warnings->allow & DTSS_WARNING_BIT(DTSS_WARNING_STEP_FILES_LOST)) != 0;
+}
+
+/* Returns 1 if this step of the book has produced something that this attempt lacks. */
+static int has_lost_files(const struct steps *s, struct dtss_step step)
 {
 	const int wrote_file = step.value_len == strlen(STEP_WROTE_FILE) &&
 			       memcmp(step.value, STEP_WROTE_FILE, step.value_len) == 0;
 
-	if (wrote_file || (details_of(s, step) & 1))
-		warnings_add(s->warnings, s->secrets, DTSS_WARNING_STEP_FILES_LOST, c->name);
+	return wrote_file || (details_of(s, step) & 1);
 }
 
 /* ---- who asks ---- */
@@ -288,11 +320,14 @@ static void client_answer(struct steps *s, struct steps_client *c)
 	for (int n = 2; name_is_taken(s, c->name); n++)
 		snprintf(c->name, sizeof c->name, "%s#%d", name, n);
 	if (!book_find(s, c->name, &step)) {
-		c->files = count_files(s);
+		c->files = files_fingerprint(s);
 		client_say(c, '!', c->name, strlen(c->name));
 		c->state = CLIENT_WORKS;
 	} else if (has_other_command(s, c, step) && !find_same_command(s, c, name, &step)) {
 		snprintf(s->refusal, sizeof s->refusal, STEP_OTHER_COMMAND, name);
+		client_refuse(c, s->refusal);
+	} else if (has_lost_files(s, step) && !allows_lost_files(s)) {
+		snprintf(s->refusal, sizeof s->refusal, STEP_OUTPUT_LOST, name);
 		client_refuse(c, s->refusal);
 	} else if ((size_t)((const char *)step.value - s->book) > s->stored) {
 		memcpy(c->name, name,
@@ -300,7 +335,6 @@ static void client_answer(struct steps *s, struct steps_client *c)
 	} else {
 		snprintf(c->name, sizeof c->name, "%s", step.name);
 		name_pass(s, c->name);
-		warn_of_files(s, c, step);
 		client_say(c, '=', step.value, step.value_len);
 		c->state = CLIENT_SILENT;
 	}
@@ -331,10 +365,23 @@ static void client_reports(struct steps *s, struct steps_client *c, const char *
 		client_say(c, '=', "", 0);
 }
 
+static void client_loses_output(struct steps *s, struct steps_client *c, const char *why, size_t len)
+{
+	if (allows_lost_files(s)) {
+		client_say(c, '=', "", 0);
+		return;
+	}
+	if (secrets_find(s->secrets, why, len))
+		snprintf(s->refusal, sizeof s->refusal, STEP_OUTPUT_LOST, MASK_TEXT);
+	else
+		snprintf(s->refusal, sizeof s->refusal, "%.*s", (int)len, why);
+	client_refuse(c, s->refusal);
+}
+
 static int has_received(const struct steps *s, const char *hash)
 {
 	char path[PATH_LEN_MAX], hashes[4096 * sizeof(uint64_t)];
-	FILE *file = s->dir && snprintf(path, sizeof path, "%s" CHILD_RECEIVED, s->dir) > 0 ? fopen(path, "re") : NULL;
+	FILE *file = s->dir && snprintf(path, sizeof path, "%s" COPIES_SUFFIX, s->dir) > 0 ? fopen(path, "re") : NULL;
 	int found = 0;
 
 	for (size_t len; file && !found && (len = fread(hashes, 1, sizeof hashes, file)) > 0;)
@@ -363,6 +410,8 @@ static void client_hears(struct steps *s, struct steps_client *c, const char *me
 			details_add(s, c);
 		c->state = why ? c->state : CLIENT_TELLS;
 		c->end = s->len;
+	} else if (message[0] == '-' && len > 1 && (c->state == CLIENT_SILENT || c->state == CLIENT_WORKS)) {
+		client_loses_output(s, c, message + 1, len - 1);
 	} else if (message[0] == '~' && c->state == CLIENT_SILENT) {
 		c->hash = details_hash(s, message + 1, len - 1);
 		client_say(c, '=', "", 0);
@@ -552,7 +601,7 @@ static void clients_transfer(struct steps *s, struct steps_client **at, struct s
 		STATE_NUMBER(item, "state", (*at)->state);
 		STATE_NUMBER(item, "end", (*at)->end);
 		STATE_NUMBER(item, "hash", (*at)->hash);
-		STATE_NUMBER(item, "files", (*at)->files);
+		STATE_NUMBER(item, "fingerprint", (*at)->files);
 		STATE_CHARS(item, "name", (*at)->name);
 	}
 }

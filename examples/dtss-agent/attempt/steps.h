@@ -21,7 +21,8 @@
  *	   command
  *	     └─"+VALUE"──► book, longer by one ──► POST .../log ──acknowledged──► "="
  *
- * "|INODE" asks whether a skipped step's pipe is the task's own output, and gets "=" or "!".
+ * "|INODE" asks whether a step's pipe is the task's own output, and gets "=" or "!".
+ * "-MESSAGE" reports that a skip loses the step's output. It gets "=" if the task allows that, and otherwise fails the attempt.
  * "~ARGUMENTS", each with a NUL, may precede "?", and gets "=".
  * "%DONE TOTAL MESSAGE" reports progress, and gets "=" at once.
  * "^" with a received_hash() gets "=" if the task has received that file, and otherwise "!".
@@ -44,11 +45,11 @@ struct steps {
 	int known;     /* the book has what earlier attempts have done */
 	int loading;   /* the request under way asks for that */
 	size_t sending;
-	const char *over;              /* why nothing is recorded any more; NULL: it is */
-	uint64_t outputs[2];           /* the inodes of the task's stdout and stderr pipes */
-	const struct secrets *secrets; /* a step whose name or value contains one is refused */
-	struct warnings *warnings;
-	const char *dir; /* the temporary directory in which the task runs; NULL: it runs elsewhere */
+	const char *over;                /* why nothing is recorded any more; NULL: it is */
+	uint64_t outputs[2];             /* the inodes of the task's stdout and stderr pipes */
+	const struct secrets *secrets;   /* a step whose name or value contains one is refused */
+	const struct warnings *warnings; /* for the codes that the task allows */
+	const char *dir;                 /* the temporary directory in which the task runs; NULL: it runs elsewhere */
 	struct post post;
 	uint64_t retry_ns; /* not before */
 	uint32_t failures; /* in a row */

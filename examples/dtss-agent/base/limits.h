@@ -66,8 +66,10 @@
 #define TRANSFER_PAUSE_MS 30000   /* at most, before a transfer process that has failed is started again */
 #define TRANSFER_REPORT_MS 3000   /* A stopping agent ends its transfers this early, to report their attempts. */
 #define TRANSFER_QUIET_MS 500     /* A shorter transfer reports no progress. */
-#define LEFTOVER_LOOK_MAX 1000    /* entries of a temporary directory that the main loop examines */
-#define UNSENT_DAYS 7             /* for a person to recover artifacts that could not be stored */
+#define UNDECLARED_MS_MAX 5000    /* for storing undeclared files; then they stay on the worker */
+#define STEP_FILES_LOOK_MAX 10000 /* entries of a temporary directory that the main loop examines for a step */
+#define WALK_DEPTH_MAX 128        /* levels of a task's directory that are searched; each takes a descriptor */
+#define UNSENT_DAYS 7             /* for a person to recover files that were not stored */
 #define UNSENT_LOOK_MS 3600000    /* between two searches for those that have expired */
 #define CACHE_BYTES_DEFAULT (INT64_C(10) << 30)
 #define CACHE_BYTES_MAX (INT64_C(1) << 40) /* An eviction lists all blocks in memory. */

@@ -14,6 +14,7 @@
 #include "dtss-agent/daemon/credentials.h"
 #include "dtss-agent/daemon/last.h"
 #include "dtss-agent/daemon/online.h"
+#include "dtss-agent/files/kept.h"
 #include "dtss-agent/files/unsent.h"
 #include "dtss-agent/net/join.h"
 #include "dtss-agent/net/transport.h"
@@ -641,6 +642,7 @@ int agent_daemon_run(struct agent_daemon *d)
 			expire_ns = now_ns + UNSENT_LOOK_MS * NS_PER_MS;
 		}
 		daemon_round(d, &until_ns);
+		kept_step(now_ns);
 		if (d->reexec.phase != REEXEC_IDLE)
 			reexec_step(d, dtss_now(), &until_ns);
 		if (!d->over)

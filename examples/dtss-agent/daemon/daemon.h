@@ -32,7 +32,7 @@ struct settings {
 	uint32_t slots; /* 0: one for each usable CPU */
 	uint32_t prefetch;
 	uint64_t grace_ms, file_quiet_ms;
-	int64_t cache_bytes;
+	int64_t cache_bytes, kept_bytes;
 	const char *path;
 	const char *state_home;
 	const char *secrets_dir; /* NULL: none */

@@ -19,6 +19,7 @@
 #include "dtss-agent/exec/kernel.h"
 #include "dtss-agent/exec/tree.h"
 #include "dtss-agent/files/child.h"
+#include "dtss-agent/files/kept.h"
 #include "dtss-agent/files/unsent.h"
 #include "dtss-agent/net/transport.h"
 #include "dtss-agent/secret/ca_copy.h"
@@ -462,6 +463,7 @@ int agent_daemon_open(struct agent_daemon *d, const struct settings *settings, c
 	    (rc = daemon_open_journal(d, base, saved)) != 0 || (rc = daemon_open_dir(d, base, saved != NULL)) != 0)
 		return rc;
 	daemon_open_predecessors(d);
+	kept_init(settings->work_dir, (uint64_t)settings->kept_bytes);
 	d->transfers_files = child_probe();
 	if ((rc = daemon_open_engine(d, saved)) != 0 || (rc = daemon_open_client(d)) != 0 ||
 	    (rc = daemon_open_guard(d)) != 0)

@@ -19,6 +19,8 @@
 #include "dtss-agent/base/limits.h"
 #include "dtss-agent/exec/account.h"
 #include "dtss-agent/files/cache.h"
+#include "dtss-agent/files/copies.h"
+#include "dtss-agent/files/undeclared.h"
 #include "dtss-agent/net/post.h"
 
 /* The process does one job, and exits without freeing anything. */
@@ -31,11 +33,11 @@ static struct {
 	struct post_client client;
 	struct courier courier;
 	struct cache cache;
-	FILE *received;
+	FILE *copies; /* the list of copies.h */
 	char dir[32];
 	char what[96];        /* the current bundle, for messages */
 	uint64_t patience_ms; /* how long requests are repeated while the scheduler responds with errors */
-	int is_batch;         /* 1: a failed request is not repeated; see for_each_part(). */
+	int tries_once;       /* 1: a failed request is not repeated. */
 	struct text parts;    /* struct part: the bundles of the dependencies */
 	const char *block;    /* of the current bundle, if it came with the manifest */
 	size_t block_len;
@@ -118,7 +120,7 @@ static int repeats(void *ctx, uint64_t failing_ms)
 	const int is_unreachable = status < 400 || status == 401 || (status != 503 && away_of(status) != AWAY_NOT);
 
 	(void)ctx;
-	if (child.is_batch || classify(DTSS_E_STATE) != CHILD_UNAVAILABLE || status == 410)
+	if (child.tries_once || classify(DTSS_E_STATE) != CHILD_UNAVAILABLE || status == 410)
 		return 0;
 	return failing_ms < child.patience_ms || (is_unreachable && failing_ms < TRANSFER_RETRY_MS);
 }
@@ -173,7 +175,7 @@ static int progress(void *ctx, uint64_t done_bytes, uint64_t total_bytes)
 	snprintf(child.report.progress, sizeof child.report.progress, "%s%llu %s%llu %s %s%s%.150s", waits,
 		 (unsigned long long)done_bytes, waits, (unsigned long long)total_bytes,
 		 child.job->is_sending ? "storing" : "receiving", child.what, why[0] ? "; retrying: " : "", why);
-	return -(pwrite(STDOUT_FILENO, &child.report, offsetof(struct child_report, leftovers), 0) < 0);
+	return -(pwrite(STDOUT_FILENO, &child.report, offsetof(struct child_report, undeclared_count), 0) < 0);
 }
 
 static int get_block(void *ctx, const char *hash, void *data, size_t len)
@@ -182,6 +184,12 @@ static int get_block(void *ctx, const char *hash, void *data, size_t len)
 		return cache_get(ctx, hash, data, len);
 	memcpy(data, child.block, len);
 	return 1;
+}
+
+static void note_sent(void *ctx, const char *path)
+{
+	(void)ctx;
+	copies_add(child.copies, ".", path, COPY_SENT);
 }
 
 /* The kernel forgets the parent-death signal whenever the IDs change. */
@@ -225,6 +233,18 @@ static int unpack(const struct text *response, struct manifest *ret)
 	return manifest_parse(ret, memcpy(text, child.block + len, rest - len), rest - len, &ignored) == 0;
 }
 
+static void note_received(const struct manifest *m, const char *subdir, enum copy_origin origin)
+{
+	char path[PATH_LEN_MAX];
+
+	as_user(NULL, 1);
+	for (size_t i = 0; i < m->entry_count; i++) {
+		snprintf(path, sizeof path, "%s%s%s", subdir ? subdir : "", subdir ? "/" : "", m->entries[i].name);
+		copies_add(child.copies, child.dir, path, origin);
+	}
+	as_user(NULL, 0);
+}
+
 static void receive_bundle(const char *route, const char *subdir, const struct text *response)
 {
 	struct manifest m;
@@ -235,9 +255,7 @@ static void receive_bundle(const char *route, const char *subdir, const struct t
 	while (m.text && must_repeat(bundle_receive(&child.courier, route, &m, child.dir, subdir, 0)))
 		continue;
 	cache_release(&child.cache);
-	as_user(NULL, 1);
-	leftover_exclude(child.received, &m, child.dir, subdir, route == child.job->route);
-	as_user(NULL, 0);
+	note_received(&m, subdir, route == child.job->route ? COPY_OF_UPLOAD : COPY_OF_DEPENDENCY);
 	manifest_fini(&m);
 }
 
@@ -295,9 +313,9 @@ static void for_each_part(const struct part *parts, size_t total, const char *qu
 
 		for (size_t i = 0; i < count; i++)
 			route_of(routes[i], &parts[at + i], query);
-		child.is_batch = 1;
+		child.tries_once = 1;
 		has_responses = total > 1 && courier_get_all(&child.courier, routes, count, responses) == 0;
-		child.is_batch = 0;
+		child.tries_once = 0;
 		child.courier.problem.sentence[0] = '\0';
 		for (size_t i = 0; i < count; i++) {
 			const struct part *part = &parts[at + i];
@@ -325,37 +343,84 @@ static void receive_all(const uint64_t *sources)
 	for_each_part((const void *)child.parts.bytes, child.parts.len / sizeof(struct part),
 		      "&times=1&modes=1&with_block=1", receive_part);
 	free(dependencies);
-	if (!child.received || fflush(child.received) != 0)
+	if (!child.copies || fflush(child.copies) != 0)
 		finish(CHILD_UNABLE, "cannot write to the agent's work directory");
 }
 
-static void send_all(const char *list)
+static struct bundle_source source_of(const char *const *patterns, size_t count, unsigned flags)
 {
-	const char *patterns[DTSS_ARTIFACTS_MAX];
-	struct bundle_source source = { child.dir, patterns, 0, child.job->is_partial ? BUNDLE_PARTIAL : 0,
-					child.job->has_container ? INIT_FILES : child.job->dir };
-	char id[BUNDLE_ID_CAP];
-	int rc = 0;
+	return (struct bundle_source){ child.dir, patterns, count, flags,
+				       child.job->has_container ? INIT_FILES : child.job->dir };
+}
 
-	source.flags |= child.job->has_container ? BUNDLE_CONTAINER : 0;
+/* Ends the process once it has stored all that it can. */
+static _Noreturn void finish_sending(enum child_verdict verdict, const char *why)
+{
+	if (child.copies)
+		(void)fflush(child.copies); /* A shorter list only makes the worker keep more files. */
+	as_user(NULL, 1);
+	child.report.is_disposable = undeclared_none_left(child.dir, child.copies);
+	as_user(NULL, 0);
+	finish(verdict, why);
+}
+
+static _Noreturn void send_artifacts(const char *list)
+{
+	const char *patterns[DTSS_ARTIFACTS_MAX] = { NULL };
+	struct bundle_source source = source_of(patterns, 0, child.job->is_partial ? BUNDLE_PARTIAL : 0);
+	char id[BUNDLE_ID_CAP];
+	struct problem problem;
+	int rc;
+
 	for (; *list && source.count < DTSS_ARTIFACTS_MAX; list += strlen(list) + 1)
 		patterns[source.count++] = list;
-	as_user(NULL, 1);
-	leftover_find(child.received, &source, (size_t)2 * BUNDLE_ENTRIES_MAX, &child.report.leftovers);
-	as_user(NULL, 0);
-	if (source.count > 0)
-		rc = bundle_send(&child.courier, &source, child.job->route, id);
+	rc = bundle_send(&child.courier, &source, child.job->route, id);
 	if (rc == DTSS_E_INVALID) { /* The attempt fails, and a failed attempt keeps the files that exist. */
-		const struct problem first = child.courier.problem;
-
+		problem = child.courier.problem;
 		source.flags = BUNDLE_PARTIAL;
 		(void)bundle_send(&child.courier, &source, child.job->route, id);
-		finish(CHILD_FAILED, first.sentence);
+		finish_sending(CHILD_FAILED, problem.sentence);
 	}
 	if (rc != 0)
 		finish(classify(rc), child.courier.problem.sentence);
-	snprintf(child.report.loose_link, sizeof child.report.loose_link, "%s", child.courier.loose_link);
-	child.report.link_dangles = child.courier.link_dangles;
+	if (child.courier.lacks_file && !child.job->is_partial && !child.job->allows_links) {
+		problem_set(&problem, DTSS_E_INVALID,
+			    "\"%s\" is a link without its target; copy the target, or use --allow literal_value",
+			    child.courier.loose_link);
+		finish_sending(CHILD_FAILED, problem.sentence);
+	}
+	if (!child.job->allows_links)
+		snprintf(child.report.loose_link, sizeof child.report.loose_link, "%s", child.courier.loose_link);
+	finish_sending(CHILD_SUCCEEDED, "");
+}
+
+/* The files can stay on the worker, so the task waits for no outage. */
+static _Noreturn void send_undeclared(void)
+{
+	struct undeclared found;
+	struct bundle_source source;
+	char id[BUNDLE_ID_CAP];
+	const char *why;
+
+	as_user(NULL, 1);
+	why = undeclared_select(&found, child.dir, child.copies);
+	as_user(NULL, 0);
+	child.tries_once = 1;
+	source = source_of(found.paths, found.count, BUNDLE_UNDECLARED);
+	if (!why && found.count > 0 && bundle_send(&child.courier, &source, child.job->route, id) != 0)
+		why = child.courier.problem.sentence;
+	child.report.undeclared_count = why ? 0 : found.count;
+	undeclared_fini(&found);
+	if (why)
+		finish(CHILD_FAILED, why);
+	finish_sending(CHILD_SUCCEEDED, "");
+}
+
+static const char *first_bundle(const struct child_job *job)
+{
+	if (job->is_sending && job->patterns_len == 0)
+		return "the undeclared files";
+	return job->has_uploads && !job->is_sending ? "the uploads" : "the artifacts";
 }
 
 void child_main(void)
@@ -363,7 +428,7 @@ void child_main(void)
 	const struct child_job *job = child.job = take(sizeof *job);
 	const uint64_t *sources = take(job->source_count * sizeof *sources);
 	const char **tls[] = { &child.client.tls.ca, &child.client.tls.cert, &child.client.tls.key }, *patterns;
-	char path[PATH_LEN_MAX + sizeof CHILD_RECEIVED];
+	char path[PATH_LEN_MAX + sizeof COPIES_SUFFIX];
 	int dir_fd;
 
 	child.groups = take(job->group_count * sizeof *child.groups);
@@ -372,9 +437,9 @@ void child_main(void)
 		*tls[i] = job->tls[i][0] ? job->tls[i] : NULL;
 	child.courier = (struct courier){ &child.cache,       .prepare = prepare,     .progress = progress,
 					  .as_user = as_user, .cache_get = get_block, .cache_put = cache_put,
-					  .repeats = repeats };
+					  .repeats = repeats, .sent = note_sent };
 	child.patience_ms = job->is_sending ? DTSS_OUTAGE_MS_MAX : TRANSFER_RELEASE_MS;
-	snprintf(child.what, sizeof child.what, job->has_uploads && !job->is_sending ? "the uploads" : "the artifacts");
+	snprintf(child.what, sizeof child.what, "%s", first_bundle(job));
 	(void)prctl(PR_SET_NAME, "dtss-transfer");
 	(void)signal(SIGPIPE, SIG_IGN);
 	(void)signal(SIGXFSZ, SIG_IGN);
@@ -390,13 +455,16 @@ void child_main(void)
 	if (dir_fd < 0)
 		finish(CHILD_FAILED, "the task's directory was removed or replaced");
 	snprintf(child.dir, sizeof child.dir, "/proc/self/fd/%d/.", dir_fd);
-	snprintf(path, sizeof path, "%s" CHILD_RECEIVED, job->dir);
+	snprintf(path, sizeof path, "%s" COPIES_SUFFIX, job->dir);
 	umask(077);
-	child.received = fopen(path, job->is_sending ? "r" : "w");
+	child.copies = fopen(path, job->is_sending ? "a+" : "w");
 	umask(022);
+	if (job->is_sending && patterns[0])
+		send_artifacts(patterns);
+	if (job->is_sending && job->stores_undeclared)
+		send_undeclared();
 	if (job->is_sending)
-		send_all(patterns);
-	else
-		receive_all(sources);
+		finish_sending(CHILD_SUCCEEDED, "");
+	receive_all(sources);
 	finish(CHILD_SUCCEEDED, "");
 }

@@ -2,10 +2,10 @@
 #ifndef AGENT_FILES_CHILD_H
 #define AGENT_FILES_CHILD_H
 
+#include "common/bundle/bundle.h"
 #include "common/files.h"
 #include "common/sharing/near.h"
 #include "common/step.h"
-#include "dtss-agent/files/leftover.h"
 
 /*
  * Transfers block, so each runs in a child process. The agent has threads, so the child executes the agent's program again.
@@ -15,11 +15,12 @@
  *	stdout   child_report, which the child overwrites
  */
 #define CHILD_OPTION "--transfer-files"
-#define CHILD_RECEIVED ".received" /* The suffix of a file beside the task's directory; see leftover.h. */
 
 struct child_job {
 	pid_t agent;
 	int is_sending, is_partial, has_uploads, has_container, drops;
+	int stores_undeclared; /* 1: without patterns, it sends the undeclared files. */
+	int allows_links;      /* 1: an artifact may be a link without its target. */
 	uid_t uid;
 	gid_t gid;
 	size_t source_count, group_count, patterns_len;
@@ -48,9 +49,10 @@ struct child_report {
 	char progress[STEP_PROGRESS_MAX + 1];
 	char why[PROBLEM_SENTENCE_MAX]; /* of the failure, or of the current wait; "": none */
 	char other_item[24];            /* the value of OTHER_ITEM_HEADER; "": no response had it */
-	struct leftovers leftovers;
-	char loose_link[128]; /* the first artifact that is a link without its target; "": none */
-	int link_dangles;     /* 1: that target does not exist. */
+	/* The following members are written only at the end. */
+	size_t undeclared_count; /* of the undeclared files that have been stored */
+	int is_disposable;       /* 1: the file storage has every file of the task's directory. */
+	char loose_link[128];    /* the first link in a stored directory that lacks its target; "": none */
 };
 
 /* Returns 1 if transfers can work, and logs the reason otherwise. Call it before any thread is started. */

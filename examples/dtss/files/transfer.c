@@ -185,14 +185,14 @@ int transfer_receive(struct transfer *t, const char *path, const json_t *pattern
 
 	while (count < LENGTH(allowed) && (allowed[count] = json_string_value(json_array_get(patterns, count))))
 		count++;
-	if (count == 0)
-		return problem_set(&t->courier.problem, DTSS_E_INVALID, "the task has no artifact patterns");
 	is_prefetched = take_prefetched(t, path, &m);
 	begin(t, "downloading");
 	rc = is_prefetched ? 0 : bundle_manifest(&t->courier, path, &m);
 	if (rc == 0 && !m.text)
 		rc = problem_set(&t->courier.problem, DTSS_E_STATE, "the artifacts have been removed");
-	if (rc == 0) /* data 0.4: its scheduler stored any files that the worker sent. */
+	if (rc == 0 && count == 0)
+		rc = manifest_check_undeclared(&m, &t->courier.problem);
+	else if (rc == 0) /* data 0.4: its scheduler stored any files that the worker sent. */
 		rc = manifest_check(&m, allowed, count, &t->courier.problem);
 	if (rc == 0 && t->is_restore)
 		rc = bundle_prune(&t->courier, &(struct bundle_source){ dir, allowed, count, BUNDLE_PARTIAL, NULL },

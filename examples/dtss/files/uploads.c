@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include "dtss/client/prefetch.h"
+#include "dtss/client/refusal.h"
 #include "dtss/files/transfer.h"
-#include "dtss/output/warn.h"
 #include "dtss/view/view.h"
 
 struct uploading {
@@ -28,12 +28,11 @@ static void base_directory(const char *file, char dir[PATH_LEN_MAX])
 		snprintf(dir, PATH_LEN_MAX, "%.*s/", (int)(slash - file), file);
 }
 
-/* This never refuses a strict task: the pattern does what it would do in a shell. */
+/* This is only a notice, because the pattern does what it would do in a shell. */
 static void left_tree(void *ctx, const char *link)
 {
 	(void)ctx;
-	(void)warn_request(NULL, DTSS_WARNING_LITERAL_VALUE,
-			   "a wildcard uploads files from outside the directory, through the link \"%.200s\"", link);
+	say("a wildcard uploads files from outside the directory, through the link \"%.200s\"", link);
 }
 
 /* The caller frees its patterns. */
@@ -158,8 +157,11 @@ static int resolve_task(struct uploading *u, json_t *tasks, size_t at)
 	rc = json_object_get(u->ids, key) ? 0 : send_list(u, task, key);
 	link = json_string_value(json_array_get(json_object_get(u->ids, key), 1));
 	if (link && link[0])
-		rc = warn_request(task, DTSS_WARNING_LITERAL_VALUE,
-				  "the link \"%s\" lacks its target; upload the link by name, or the target too", link);
+		rc = refuse_request(
+			task, DTSS_WARNING_LITERAL_VALUE,
+			"%s: the link \"%s\" would lack its target on the worker; upload the target too, or "
+			"replace the link with a copy",
+			u->file ? "uploads" : "--upload", link);
 	if (rc == 0 && u->mode != UPLOADS_CHECK)
 		rc = json_object_set(task, "uploads", json_array_get(json_object_get(u->ids, key), 0));
 	free(key);

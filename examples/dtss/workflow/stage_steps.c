@@ -174,6 +174,15 @@ static void step_begins(struct stage *s, struct process *p, struct client *c, co
 		answer(c, '!', "", 0);
 }
 
+/* dtss step has found that a retry would lack its output. */
+static void hear_refusal(const struct stage *s, struct process *p, struct client *c)
+{
+	const int is_allowed = (s->specs[p->task].allow & DTSS_WARNING_BIT(DTSS_WARNING_STEP_FILES_LOST)) != 0;
+
+	p->has_refused_step |= !is_allowed;
+	answer(c, is_allowed ? '=' : '-', "", 0);
+}
+
 static void hear(struct stage *s, struct process *p, struct client *c, const char *message, size_t len)
 {
 	if (message[0] == '?') {
@@ -183,6 +192,10 @@ static void hear(struct stage *s, struct process *p, struct client *c, const cha
 		answer(c, '=', "", 0);
 	} else if (message[0] == '%') { /* A rehearsal shows no progress. */
 		answer(c, '=', "", 0);
+	} else if (message[0] == '|') { /* The tasks' own output is a file here, so any pipe is the script's. */
+		answer(c, '!', "", 0);
+	} else if (message[0] == '-') {
+		hear_refusal(s, p, c);
 	} else if (message[0] == '^') {
 		answer(c, stage_signal(s, message + 1) == 0 ? '=' : '-', "", 0);
 	} else if (is_moment(s, p, c)) { /* it was quicker than last time, or this is what was waited for */

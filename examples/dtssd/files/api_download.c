@@ -5,6 +5,7 @@
 #include "common/os/libc.h"
 #include "dtssd/files/api_files.h"
 #include "dtssd/files/files.h"
+#include "dtssd/files/undeclared.h"
 
 /* The routes that send files. A block is requested by its task and its number, never by its hash. */
 #define OUTGOING_BYTES_MAX (8 * (size_t)BLOCK_BYTES_MAX)
@@ -17,8 +18,9 @@ struct outgoing {
 	uint64_t attempt, block, times, modes, with_block;
 	const char *path; /* owned; NULL unless one file is streamed */
 	int is_list;
-	int is_input;    /* 1: an agent fetches the files for a dependent task. */
-	int is_required; /* 1: a missing ref is an error. */
+	int is_input;      /* 1: an agent fetches the files for a dependent task. */
+	int is_required;   /* 1: a missing ref is an error. */
+	int is_undeclared; /* 1: the task has no artifact patterns. */
 	char ref[REF_CAP];
 	size_t held;
 	uint64_t until_ns;
@@ -70,7 +72,8 @@ static const struct json_field list_fields[] = {
 	  .of = &artifact,
 	  .flags = JSON_THERE },
 	{ JSON_MEMBER(struct artifact_list, previous), .kind = &kind_number,
-	  .about = "1: the attempt did not fetch the last checkpoint; 2: it resumed from that checkpoint" },
+	  .about =
+		  "1: the files are no checkpoint, as when the attempt did not fetch the last one; 2: it resumed from that" },
 };
 const struct json_shape api_artifact_list = { JSON_SHAPE("ArtifactList", list_fields, struct artifact_list) };
 
@@ -131,6 +134,11 @@ static int load_part(struct outgoing *out, struct file_session *s)
 		return problem_set(
 			&s->storage.problem, DTSS_E_COMPACTED,
 			"this attempt's artifacts were removed, because the storage was full and later checkpoints exist");
+	if (rc == DTSS_E_NOT_FOUND && previous > 0 && out->is_undeclared)
+		return problem_set(
+			&s->storage.problem, DTSS_E_COMPACTED,
+			"this attempt's undeclared files were removed, because the file storage was nearly full; "
+			"to keep files, declare them with --artifact");
 	if (rc != 0 || previous < 0)
 		return previous < 0 ? previous : rc;
 	if (out->path)
@@ -309,18 +317,30 @@ static struct outgoing *outgoing_create(struct exchange *x, uint64_t block)
 	return out;
 }
 
+/* To a dependent task and to anyone but their owner, undeclared files look as if there were none. */
+static int shows_files(const struct outgoing *out, const struct dtss_task_spec *spec)
+{
+	const struct exchange *x = out->exchange;
+
+	if (spec->artifact_count > 0)
+		return 1;
+	return !out->is_input && undeclared_applies(spec) && undeclared_may_exist(x->server->files) &&
+	       undeclared_is_owner(x->principal, spec);
+}
+
 static void send_attempt(struct outgoing *out, const struct dtss_task_view *task)
 {
 	size_t i = task->attempt_count;
 
 	while (i > 0 && out->attempt != 0 && task->attempts[i - 1].attempt != out->attempt)
 		i--;
-	if (i == 0 || task->spec->artifact_count == 0) {
+	if (i == 0 || !shows_files(out, task->spec)) {
 		reply_nothing(out);
 		return;
 	}
 	out->attempt = task->attempts[i - 1].attempt;
-	out->is_required = task->state == DTSS_TASK_SUCCEEDED && i == task->attempt_count;
+	out->is_undeclared = task->spec->artifact_count == 0;
+	out->is_required = !out->is_undeclared && task->state == DTSS_TASK_SUCCEEDED && i == task->attempt_count;
 	ref_of_attempt(out->ref, task, task->attempts[i - 1].fence);
 	await_budget(out->exchange);
 }

@@ -4,6 +4,7 @@
 #include "common/log.h"
 #include "dtssd/files/api_files.h"
 #include "dtssd/files/files.h"
+#include "dtssd/files/undeclared.h"
 
 /* The routes that receive blocks and manifests. */
 #define FAST_BYTES_MAX (12 * (size_t)BLOCK_BYTES_MAX)     /* of the bodies that are not slow */
@@ -22,18 +23,21 @@ struct incoming {
 	char ref[REF_CAP];                  /* "": an upload */
 	char *patterns[DTSS_ARTIFACTS_MAX]; /* copies of the task's artifact patterns, for the thread */
 	size_t pattern_count;
+	int is_undeclared; /* 1: the files belong to a task without artifact patterns. */
 	int previous;
 	char id[DIGEST_LEN + 1 + DTSS_OWNER_LEN_MAX + 1];
 };
 
 struct file_usage {
-	uint64_t bytes, bytes_max, upload;
+	uint64_t bytes, bytes_max, upload, undeclared;
 };
 static const struct json_field query_fields[] = {
 	{ JSON_MEMBER(struct file_usage, bytes), .kind = &kind_number, .max = INT64_MAX,
 	  .about = "Fail if this many bytes can never be stored" },
 	{ JSON_MEMBER(struct file_usage, upload), .kind = &kind_number, .max = 1,
 	  .about = "1: fail if uploads are refused" },
+	{ JSON_MEMBER(struct file_usage, undeclared), .kind = &kind_number, .max = 1,
+	  .about = "1: fail unless this many bytes of undeclared files can be stored now (for agents)" },
 };
 const struct json_shape api_files_query = { JSON_SHAPE("FileStorageQuery", query_fields, struct file_usage) };
 static const struct json_field usage_fields[] = {
@@ -77,6 +81,8 @@ void api_files_get(struct exchange *x)
 	struct problem p;
 
 	if (exchange_query(x, &usage) != 0 || file_service_refuses(x, (int)usage.upload))
+		return;
+	if (usage.undeclared && undeclared_refuses(x, usage.bytes))
 		return;
 	usage.bytes_max = x->server->files->repository.bytes_max;
 	if (usage.bytes > usage.bytes_max) {
@@ -244,7 +250,11 @@ static int run_commit(struct file_job *job, struct file_session *session)
 	snprintf(in->id, sizeof in->id, "%s%s%s", digest_of(hash, m.text, m.len), in->sender[0] ? ":" : "", in->sender);
 	if (!in->ref[0])
 		ref_of_upload(in->ref, in->id);
-	rc = manifest_check(&m, (const char *const *)in->patterns, in->pattern_count, &session->storage.problem);
+	if (in->is_undeclared)
+		rc = manifest_check_undeclared(&m, &session->storage.problem);
+	else
+		rc = manifest_check(&m, (const char *const *)in->patterns, in->pattern_count,
+				    &session->storage.problem);
 	if (rc == 0)
 		rc = repository_commit(session, in->ref, in->sender, &m);
 	manifest_fini(&m);
@@ -264,7 +274,9 @@ static int may_store(const struct exchange *x, const struct dtss_task_view *task
 	if (task->attempt_count == 0)
 		return 0;
 	last = &task->attempts[task->attempt_count - 1];
-	if (last->fence != fence || strcmp(last->worker, x->segment) != 0 || task->spec->artifact_count == 0)
+	if (last->fence != fence || strcmp(last->worker, x->segment) != 0)
+		return 0;
+	if (task->spec->artifact_count == 0 && !undeclared_applies(task->spec))
 		return 0;
 	if (last->state != DTSS_ATTEMPT_ENDED)
 		return 1;
@@ -283,6 +295,7 @@ void api_worker_artifacts(struct exchange *x)
 {
 	struct dtss_sched *sched = dtss_node_sched(x->server->node);
 	struct artifacts_query attempt = { .fence = 0 };
+	struct incoming *in = x->state;
 	struct dtss_task_view task;
 
 	if (exchange_query(x, &attempt) != 0)
@@ -291,11 +304,12 @@ void api_worker_artifacts(struct exchange *x)
 		reply_error(x, DTSS_E_AGAIN, "the store is not loaded; try again later");
 	} else if (dtss_sched_task_get(sched, attempt.task, &task) != 0 || !may_store(x, &task, attempt.fence)) {
 		reply_error(x, DTSS_E_FENCED, "the attempt has ended, or does not belong to worker %s", x->segment);
-	} else if (copy_patterns(x->state, task.spec) != 0) {
+	} else if (copy_patterns(in, task.spec) != 0) {
 		reply_nomem(x);
 	} else {
-		((struct incoming *)x->state)->previous = (int)attempt.previous;
-		ref_of_attempt(((struct incoming *)x->state)->ref, &task, attempt.fence);
+		in->is_undeclared = in->pattern_count == 0;
+		in->previous = in->is_undeclared ? PREVIOUS_SKIPPED : (int)attempt.previous;
+		ref_of_attempt(in->ref, &task, attempt.fence);
 		start(x, run_commit);
 	}
 }

@@ -5,6 +5,7 @@
 #include "common/log.h"
 #include "dtssd/files/api_files.h"
 #include "dtssd/files/files.h"
+#include "dtssd/files/undeclared.h"
 #include "dtssd/member/pause_text.h"
 #include "dtssd/relay/proxy.h"
 
@@ -196,6 +197,20 @@ static void note_producer(struct file_cleanup *c, const struct dtss_task_view *t
 	unfetched_note(&c->files->unfetched, task, &links);
 }
 
+static void mark_undeclared(struct file_cleanup *c, const struct dtss_task_view *task)
+{
+	char ref[REF_CAP];
+
+	for (size_t a = 0; a < task->attempt_count; a++) {
+		ref_of_attempt(ref, task, task->attempts[a].fence);
+		name_set_add(&c->sweep.live, ref);
+		if (!dtss_task_state_terminal(task->state))
+			name_set_add(&c->sweep.running, ref);
+		if (c->is_early || repository_is_crowded(&c->files->repository, 0))
+			name_set_add(&c->sweep.undeclared, ref);
+	}
+}
+
 static void mark_tasks(struct file_cleanup *c, const struct dtss_answer *answer)
 {
 	char ref[REF_CAP];
@@ -206,6 +221,8 @@ static void mark_tasks(struct file_cleanup *c, const struct dtss_answer *answer)
 		mark_uploads(c, task->spec);
 		if (c->cell == 0)
 			note_producer(c, task, i);
+		if (c->cell == 0 && undeclared_applies(task->spec))
+			mark_undeclared(c, task);
 		for (size_t a = task->attempt_count; c->cell == 0 && task->spec->artifact_count > 0 && a-- > 0;) {
 			const struct dtss_outcome *outcome = &task->attempts[a].outcome;
 

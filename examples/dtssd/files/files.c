@@ -165,7 +165,7 @@ const char *file_service_full_warning(const struct file_service *f, char *text, 
 
 	if (pool->full_ns && f->server->now.mono_ns < pool->full_ns + REFUSAL_SHOWN_MS * NS_PER_MS)
 		snprintf(text, cap, "a file was refused in the last 5 minutes: %s", pool->full.sentence);
-	else if (file_service_epoch(f) && bytes > bytes_max / 100 * CROWDED_PERCENT)
+	else if (file_service_epoch(f) && repository_is_crowded(&f->repository, 0))
 		snprintf(text, cap,
 			 "the file storage uses %llu of %llu bytes; remove tasks and run dtss store gc, or raise "
 			 "files_bytes_max%s",

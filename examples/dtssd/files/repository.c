@@ -184,6 +184,11 @@ int repository_previous(struct file_session *s, const char *ref)
 
 /* ---- writing ---- */
 
+int repository_is_crowded(const struct repository *r, uint64_t more_bytes)
+{
+	return (uint64_t)r->bytes + more_bytes > r->bytes_max / 100 * CROWDED_PERCENT;
+}
+
 void repository_protect(struct repository *r, const char *name)
 {
 	pthread_mutex_lock(&r->lock);

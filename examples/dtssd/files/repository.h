@@ -13,7 +13,7 @@
  *	STORE/sent/HASH.SENDER                an empty receipt: the block exists, and this sender knows its content
  *	STORE/refs/upload-HASH-SENDER         the hash of an upload's manifest
  *	STORE/times/REF                       the hash of a ref's manifest, and the latest times and modes of its entries
- *	STORE/refs/task-ID-FENCE-CREATED      the hash of the manifest of an attempt's artifacts
+ *	STORE/refs/task-ID-FENCE-CREATED      the hash of the manifest of an attempt's artifacts or undeclared files
  *	STORE/previous/REF                    an attempt's enum previous, as a digit; it outlasts a superseded ref
  *	STORE/fetched/REF                     empty: somebody has received these artifacts; see unfetched.h
  *	STORE/crowded                         since when the storage has been nearly full, in seconds since 1970
@@ -27,6 +27,7 @@
 #define STORE_NAME_CAP (2 * DTSS_IDENTITY_LEN + 1)
 #define REF_CAP 144
 #define REF_BUCKETS 256
+#define CROWDED_PERCENT 75 /* of the storage's limit; see undeclared.h and unfetched.h */
 
 /* A set of object names, of which only the part before the first dot counts. It may contain a name by mistake. */
 struct name_set {
@@ -70,6 +71,8 @@ void ref_of_attempt(char ret_ref[REF_CAP], const struct dtss_task_view *task, ui
 /* Returns the fencing token in the name of a ref, or 0 if the ref is an upload. */
 uint64_t ref_fence(const char *ref);
 char *repository_key(char ret_key[STORAGE_KEY_CAP], const char *store, const char *dir, const char *name);
+/* Returns 1 if the blocks and this many further bytes exceed CROWDED_PERCENT of the limit. */
+int repository_is_crowded(const struct repository *r, uint64_t more_bytes);
 void repository_protect(struct repository *r, const char *name);
 
 /* DTSS_E_NOT_FOUND: the sender has to send the block. */

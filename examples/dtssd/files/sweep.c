@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "common/clock.h"
+#include "dtssd/files/undeclared.h"
 
 #define PAUSE_MS 10
 
@@ -179,6 +180,7 @@ static int keep_checkpoints(struct sweep *w)
 {
 	struct file_session *s = w->session;
 	char successor[DIGEST_LEN + 1] = ""; /* the hash of the next newer checkpoint; "": it proves nothing */
+	const int may_remove = w->evicted.root == NULL; /* Undeclared files go first, and may make enough room. */
 	int advances = 0, rc = 0;
 
 	w->live.is_incomplete |= w->retried.failed;
@@ -195,7 +197,8 @@ static int keep_checkpoints(struct sweep *w)
 			advances = successor[0] ? advances + (strcmp(successor, s->hash) != 0) : 0;
 			snprintf(successor, sizeof successor, "%s", has_failed ? "" : s->hash);
 		}
-		name_set_add(is_checkpoint && advances >= CHECKPOINTS_KEPT ? &w->superseded : &w->live, ref);
+		name_set_add(may_remove && is_checkpoint && advances >= CHECKPOINTS_KEPT ? &w->superseded : &w->live,
+			     ref);
 		rc = check_leading(w);
 	}
 	return rc;
@@ -206,7 +209,7 @@ static int visit_ref(void *ctx, const struct storage_object *ref)
 {
 	struct sweep *w = ctx;
 	struct file_session *s = w->session;
-	const int is_live = !strchr(ref->name, '.') &&
+	const int is_live = !strchr(ref->name, '.') && !name_set_has(&w->evicted, ref->name) &&
 			    (name_set_has(&w->live, ref->name) ||
 			     (ref->name[0] == 'u' && (ref->modified > w->expired || is_lent(w, ref->name))));
 	int rc = repository_open(s, ref->name);
@@ -374,6 +377,7 @@ int sweep_finish(struct sweep *w, struct file_session *s)
 	w->session = s;
 	s->storage.valid_ms = &w->valid_ms;
 	rc = check_leading(w);
+	rc = rc != 0 ? rc : undeclared_evict(s, &w->undeclared, &w->evicted);
 	rc = rc != 0 ? rc : keep_checkpoints(w);
 	/* Neither part waits for the other: the copies may need room, and the originals may expire. */
 	if (rc == 0 && list(w, NULL, "stores/", visit_store) != 0)
@@ -403,6 +407,8 @@ void sweep_clear(struct sweep *w)
 	text_fini(&w->retried);
 	name_set_clear(&w->superseded);
 	text_fini(&w->required_refs);
+	name_set_clear(&w->undeclared);
+	name_set_clear(&w->evicted);
 	name_set_clear(&w->found);
 	name_set_clear(&w->lent);
 	name_set_clear(&w->freed);

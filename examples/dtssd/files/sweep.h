@@ -19,7 +19,8 @@ struct sweep {
 	struct name_set live;
 	/* The refs that may be superseded, newest first, each with a NUL. "!" precedes that of a failure, and "" ends a task. */
 	struct text retried;
-	struct name_set running; /* the live refs that an attempt may still write */
+	struct name_set running;    /* the live refs that an attempt may still write */
+	struct name_set undeclared; /* the live refs that may be evicted; empty unless the storage is short of room */
 	struct other_cells cells;
 	uint8_t is_removed[DTSS_CELLS_MAX]; /* by cell number */
 	int takes_over;                     /* 1: Nothing is kept for the removed cells any longer. */
@@ -36,6 +37,7 @@ struct sweep {
 	time_t expired;             /* Objects from this time or earlier are old. */
 	struct text unused;         /* the names of the refs to remove, each with a NUL */
 	struct name_set superseded; /* the refs in retried that are not live */
+	struct name_set evicted;    /* the refs of undeclared files that are removed although they are live */
 	struct name_set found;      /* the required refs that the listing has shown */
 	struct name_set freed;      /* the blocks of the removed refs */
 	const char *visited;        /* the other store whose refs are being listed */

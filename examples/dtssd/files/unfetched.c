@@ -55,8 +55,7 @@ static int note_fetched(void *ctx, const struct storage_object *marker)
 /* The start of the crowding is in the storage, so that the week outlasts restarts and failovers. */
 static int assess_crowding(struct unfetched_scan *scan, struct file_session *s)
 {
-	const struct repository *r = s->repository;
-	const int is_crowded = scan->has_refused || (uint64_t)r->bytes > r->bytes_max / 100 * CROWDED_PERCENT;
+	const int is_crowded = scan->has_refused || repository_is_crowded(s->repository, 0);
 	const long long now_s = scan->began_ns / (int64_t)NS_PER_S;
 	char key[STORAGE_KEY_CAP], number[NUMBER_CAP];
 	struct text since = { 0 };

@@ -10,8 +10,9 @@
  * each cleanup works out which tasks to keep:
  *
  *	unfetched_begin() ──► unfetched_note() for each task ──► unfetched_assess(), on a thread ──► unfetched_publish()
+ *
+ * Once the storage has been crowded for a week, no task is kept for its artifacts.
  */
-#define CROWDED_PERCENT 75 /* of the storage's limit; above it for a week, no task is kept for its artifacts */
 
 struct unfetched {
 	struct dtss_node *node;

@@ -18,9 +18,10 @@ const FILES_SHOWN = 200;
 export function artifactsLoader(page) {
   /** @type {Listing | null} */
   let listing = null;
-  return async (/** @type {Task} */ { id, artifacts, attempts = [], stopping }) => {
+  return async (/** @type {Task} */ { id, artifacts, argv, image, attempts = [], stopping }) => {
     const ended = attempts.filter((attempt) => attempt.ended_at).pop();
-    if (!artifacts || !ended || stopping) return listing;
+    const mayHaveFiles = artifacts || argv || image;
+    if (!mayHaveFiles || !ended || stopping) return listing;
     const { attempt } = ended;
     if (!listing || listing.error || listing.attempt !== attempt)
       listing = await page.get(`/tasks/${id}/artifacts`, { attempt }).catch((error) => {
@@ -41,14 +42,15 @@ function row(id, attempt, { path, type, size = 0, target }) {
 }
 
 /** @param {Task} task @param {Listing | null} listing */
-export function artifactsCard({ id, state }, listing) {
+export function artifactsCard({ id, state, artifacts }, listing) {
   if (!listing) return null;
   const { attempt, error } = listing;
   const files = listing.files.filter(({ type }) => type !== "directory");
+  if (files.length === 0 && !artifacts) return null; // Most commands leave no undeclared files.
   if (files.length === 0)
     return card("Artifacts", null, h("p.muted", null, error || `Attempt ${attempt} left no files.`));
   return card(
-    "Artifacts",
+    artifacts ? "Artifacts" : "Undeclared files",
     null,
     h(
       "ul.related.artifacts",
