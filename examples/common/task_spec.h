@@ -4,6 +4,8 @@
 
 #include <dtss/task.h>
 
+#define SLURM_JOB_LABEL "slurm:user" /* of a job from sbatch; its value is the submitter's login name */
+
 /* These return the value of a label or of an environment variable, or NULL. */
 const char *task_spec_label(const struct dtss_task_spec *spec, const char *name);
 const char *task_spec_variable(const struct dtss_task_spec *spec, const char *name);

@@ -303,6 +303,7 @@ var specFields = [...]byte{
 	58: 'N', // affinity
 	59: 'T', // affinity_host
 	60: 'N', // checked_shell
+	61: 'N', // kills_background
 }
 
 // The output streams that Jobs.Output can read.

@@ -271,6 +271,8 @@ struct dtss_task_spec {
 	const char *affinity_host; /* the host name of the submitter's machine; NULL: unknown */
 	/* 1: argv is "sh", "-c" and a script, which fails at its first failure, also in a pipe. An older agent runs it as it is. */
 	uint64_t checked_shell;
+	/* 1: the agent kills the command's background processes after a success, with a warning, instead of waiting for them. */
+	uint64_t kills_background;
 };
 
 /* The newest release that has added a field to a task. */

@@ -6,6 +6,7 @@
 #include "node/cells/map.h"
 #include "node/ops/deps/notice.h"
 #include "node/ops/events/events.h"
+#include "node/ops/schedule/schedule_background.h"
 #include "node/ops/task/kept_rights.h"
 #include "node/ops/usage/ledger.h"
 
@@ -151,6 +152,8 @@ static int features_lead(struct dtss_node *n, struct dtss_time now)
 		rc = node_runs_load(n);
 	if (rc == 0)
 		rc = node_schedules_load(n, now);
+	if (rc == 0)
+		schedule_background_load(n);
 	if (rc == 0 && WITH_ACCESS(token_in_use(n->sched)))
 		rc = kept_rights_end(n, now);
 	if (rc == 0)
@@ -289,6 +292,7 @@ static const struct node_hooks features_hooks = {
 	.batch = node_needed_batch,
 	.stored = features_stored,
 	.token = features_token,
+	.assign = schedule_background_assign,
 	.event = features_event,
 	.completion = features_completion,
 	.awaits_store = features_await_store,

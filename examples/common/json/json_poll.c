@@ -55,7 +55,7 @@ static void spec_write(struct text *t, const struct json_field *field, const voi
 		json_write(t, field->of, spec);
 	else
 		text_string(t, NULL);
-	t->repaired |= spec && spec->payload_len > 0; /* The JSON has no payload. */
+	t->repaired |= spec && (spec->payload_len > 0 || spec->kills_background); /* The JSON has neither. */
 	dtss_spec_free(spec, mem);
 }
 

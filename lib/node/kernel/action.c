@@ -30,8 +30,11 @@ static void node_action_send(struct dtss_node *n, const struct dtss_action *acti
 	struct dtss_message message = *action->u.send.message;
 	char token[DTSS_ATTEMPT_TOKEN_LEN_MAX + 1];
 
-	if (message.type == DTSS_MESSAGE_ASSIGN)
+	if (message.type == DTSS_MESSAGE_ASSIGN) {
 		message.u.assign.token = n->hooks->token(n, &message.u.assign, token);
+		if (n->hooks->assign(n, worker, local, &message))
+			return;
+	}
 	node_send(n, worker, local, &message); /* what is lost a heartbeat repairs */
 }
 

@@ -43,7 +43,9 @@ struct node_hooks {
 	void (*batch)(struct dtss_node *n, const struct dtss_batch *batch); /* It has gone to the store. */
 	node_phase *stored;                                                 /* after the store was polled */
 	const char *(*token)(struct dtss_node *n, const struct dtss_message_assign *assign,
-			     char text[DTSS_ATTEMPT_TOKEN_LEN_MAX + 1]);    /* for an assignment; NULL: none */
+			     char text[DTSS_ATTEMPT_TOKEN_LEN_MAX + 1]); /* for an assignment; NULL: none */
+	/* Returns 1 if it has sent a changed copy of the assignment instead. */
+	int (*assign)(struct dtss_node *n, const char *worker, int local, const struct dtss_message *message);
 	void (*event)(struct dtss_node *n, const struct dtss_event *event); /* It is durable. */
 
 	/* Store operations and timers that belong to no request. */

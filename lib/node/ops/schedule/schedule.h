@@ -87,6 +87,7 @@ struct node_schedules {
 	uint64_t notices_ns;       /* when to look at them again; mono */
 	size_t unlogged;           /* at least as many as there are schedules with is_unlogged */
 	size_t log_at;             /* where the search for them goes on */
+	int may_kill_background;   /* 0: no schedule is as old as schedule_background.h describes. */
 	struct dtss_warning undelivered; /* about the notifications that it has yet to report; count 0: none */
 };
 
