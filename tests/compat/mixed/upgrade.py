@@ -32,10 +32,10 @@ PRIORITIES_AND_SCHEDULES = """
     test "$(dtss logs --name each{step} | xargs)" = "a{step} b{step}"
     [ {step} = 1 ] || dtss runs wf$(({step} - 1)) | tail -n 1 | grep -qw queued
     [ {step} = 1 ] || (dtss schedule resume wf$(({step} - 1)) && dtss wait wf$(({step} - 1)))
-    dtss schedule add wf{step} --every 24h --expect 26h --max-active-runs 1 --on-signal wake{step} -f later.yaml
+    dtss schedule add wf{step} --every 24h --expect 26h --max-active-runs 1 --on-signal boot:w{step} -f later.yaml
     dtss queue pause later && run=$(dtss schedule fire wf{step}) && dtss schedule fire wf{step} && \
         dtss schedule pause wf{step} && dtss cancel --group "$run" && dtss queue resume later
-    dtss signal wake{step} && test "$(dtss runs --skipped | wc -l)" = {step}
+    dtss signal boot:w{step} && test "$(dtss runs --skipped | wc -l)" = {step}
 """
 OWNERS = """
     [ {step} != 1 ] || dtss token create team --role submitter --queue shop

@@ -98,6 +98,33 @@ def test_a_backfill_counts_first_and_leaves_out_what_ran(page, cluster):
     assert slots(cluster) == [f"2026-01-0{day}T02:30:00Z" for day in (2, 3, 1, 5)]
 
 
+def test_a_backfill_proposes_the_skipped_times(page, cluster):
+    cluster.api("POST", "schedules", {"name": "s", "cron": "@every 1s", "task": {"argv": ["true"], "tags": ["none"]}})
+    page.wait(lambda: cluster.api("GET", "schedules/s")["skips"] >= 2, "skipped times")
+    cluster.api("POST", "schedules/s/pause")
+    open_in_zone(page, cluster, "#/schedules/s", "UTC")
+    page.click("button", "Backfill")
+    page.click("dialog button", "Count the runs")
+    page.click("dialog button", "Start")
+    page.find(".toast", "Started")
+    first, *backfilled = slots(cluster)
+    assert len(backfilled) >= 2 and min(backfilled) > first
+
+
+def test_a_backfill_does_not_repeat_a_removed_run(page, cluster):
+    add(cluster, "s")
+    task = cluster.api("POST", "schedules/s/fire?slot=2026-01-02T02:30:00Z")["last_task"]
+    cluster.dtss("wait", str(task))
+    cluster.dtss("rm", str(task))
+    open_in_zone(page, cluster, "#/schedules/s", "UTC")
+    page.allow("fire.*409")
+    page.click("button", "Backfill")
+    count_runs(page, "2026-01-02T00:00", "2026-01-04T00:00")
+    page.click("dialog button", "Start 2 runs")
+    assert "--force" in page.find(".toast", "The scheduler refused 1 time").text
+    assert slots(cluster) == ["2026-01-03T02:30:00Z"]
+
+
 def test_a_backfill_explains_a_period_that_it_cannot_run(page, cluster):
     add(cluster, "s", cron="* * * * *")
     cluster.api("POST", "schedules/s/fire?slot=2026-01-01T00:00:00Z")

@@ -133,7 +133,7 @@ START_TEST(resources_are_asked_for_as_people_count_them)
 		{ "mem", "8.5", NULL, 0 },
 		{ "mem", "G", NULL, 0 },
 		{ "gpus", "1", "gpu", 1 },
-		{ "gpus", "0", NULL, 0 },
+		{ "gpus", "-1", NULL, 0 },
 	};
 
 	for (size_t i = 0; i < sizeof asked / sizeof asked[0]; i++) {

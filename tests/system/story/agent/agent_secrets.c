@@ -132,7 +132,7 @@ START_TEST(workflows_and_schedules_have_secrets)
 	      "secrets: expected a list of names");
 	yields("dtss schedule add s --every 1h --secret KEY -- sh -c 'echo $DTSS_SECRETS' >/dev/null 2>&1; "
 	       "fire() { id=$(dtss schedule fire s) && dtss wait $id && dtss logs $id; }; fire; "
-	       "dtss schedule edit s --secret PEM >/dev/null; fire; dtss schedule edit s --secret '' >/dev/null; fire",
+	       "dtss schedule edit s --secret '' --secret PEM >/dev/null; fire; dtss schedule edit s --secret '' >/dev/null; fire",
 	       "KEY\nPEM\n\n");
 }
 END_TEST

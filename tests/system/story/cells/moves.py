@@ -149,13 +149,14 @@ def a_backfill_does_not_silently_repeat_the_days_of_a_missing_cell():
     b.kill()
     until(lambda: 'dtss_cell_reachable{cell="1"} 0' in a.request("metrics").text)
     backfill = "schedule", "backfill", "etl", *days(5)
-    has(a.spawn(*backfill, "--dry-run").finish()[1], "warning: a cell is unreachable")
-    has(a.dtss(*backfill, "--strict", status=1), "repeated_backfill")
+    has(a.dtss(*backfill, status=1), "a cell is unreachable", "--force")
     has(a.spawn("cell", "rm", "1", "--force").finish()[1], "a backfill repeats them")
+    has(a.dtss(*backfill, status=1), "refused 1 ", "--force")
     same(states(a, "etl"), [])
-    waiting = a.dtss("schedule", "backfill", "report", *days(5)).split()[-1]
+    waiting = a.dtss("schedule", "backfill", "report", *days(5), "--force").split()[-1]
     has(a.dtss("why", task(a, waiting, "send")), "a cell that was removed")
-    has(a.spawn(*backfill).finish()[1], "warning: a cell was removed")
+    a.dtss(*backfill, "--force")
+    same(len(states(a, "etl")), 1)
 
 
 def an_absent_standby_does_not_hide_the_missing_cell():

@@ -31,19 +31,16 @@ START_TEST(a_line_that_would_change_its_meaning_is_reported)
 		{ "0 30 14 * * MON-FRI root true", "--system", "\"MON-FRI\" looks like another time field", 1 },
 		{ "0 3 * * * 2027 true", "", "\"2027\" looks like another time field", 1 },
 		{ "@every 1h 30m true", "", "\"30m\" looks like another time field", 1 },
-		{ "0 0 3 * * Fri true", "", "\"Fri\" looks like a sixth time field", 0 },
+		{ "0 0 3 * * Fri true", "", "\"Fri\" looks like a sixth time field", 1 },
 		{ "0 3 * * * -x true", "", "only the flags -n, -q and -s", 1 },
 		{ "20~10 3 * * * true", "", "invalid random range \"20~10\"", 1 },
-		{ "0 3 * * *\troot\ttrue", "", "start with a user name (root)", 0 },
-		{ "@daily nobody true", "", "start with a user name (nobody)", 0 },
-		{ "@daily deploy-9 /bin/true", "", "no program \"deploy-9\" in the crontab's PATH", 0 },
+		{ "0 3 * * *\troot\ttrue", "", "start with a user name (root)", 1 },
+		{ "@daily nobody true", "", "start with a user name (nobody)", 1 },
+		{ "@daily deploy-9 /bin/true", "", "no program \"deploy-9\" in the crontab's PATH", 1 },
 		{ "@daily /bin/echo hi", "--system", "expected a user name and a command", 1 },
-		{ "@daily cd / && true", "--system", "no user \"cd\"", 0 },
-		{ "@daily true & true", "", "starts a background process with &", 0 },
-		{ "@daily true &>log", "--on web1", "&> starts a background process", 0 },
-		{ "@daily bash -c 'ls | tee >(gzip >a)'", "", "does not wait for >(...)", 0 },
-		{ "@reboot screen -dm true", "", "screen may start a background process", 0 },
-		{ "@daily cd / && sudo true", "", "sudo may fail, because tasks run with no-new-privileges", 0 },
+		{ "@daily cd / && true", "--system", "no user \"cd\"", 1 },
+		{ "@reboot screen -dm true", "", "screen may start a daemon", 1 },
+		{ "@daily cd / && sudo true", "", "sudo may fail, because tasks run with no-new-privileges", 1 },
 		{ "RANDOM_DELAY=soon", "", "RANDOM_DELAY must be", 1 },
 		{ "cron_tz=Asia/Tokyo", "", "did you mean CRON_TZ?", 0 },
 	};
@@ -55,6 +52,8 @@ START_TEST(a_line_that_would_change_its_meaning_is_reported)
 		assert_has(run.err, lines[i].message);
 		ck_assert_int_eq(run.status, lines[i].status);
 	}
+	import("@daily sudo true\n@daily true & true", "--dry-run --allow crontab_line");
+	ck_assert_int_eq(run.status, 0);
 	import("SHELL=/bin/bash\n@daily\tcat\t/etc/hosts &>log\n@daily cd /; true >&2 && echo 'a & sudo'", "--dry-run");
 	ck_assert_str_eq(run.err, "dtss: dry run: nothing was changed\n");
 }
@@ -212,7 +211,8 @@ START_TEST(a_job_keeps_its_pause_and_settings_when_its_command_is_edited)
 	assert_has(run.out, "1\tadded\t");
 	expect(PAUSED_AND_EDITED, "echo purge v2\n");
 	import("0 0 2 1 * echo purge v3", "");
-	expect(PAUSED_AND_EDITED, "echo purge v2\necho purge v3\n");
+	ck_assert_int_eq(run.status, 1);
+	expect(PAUSED_AND_EDITED, "echo purge v2\n");
 	import("@yearly id", "--prune");
 	assert_has(run.err, "was paused, but the added schedules are not");
 	cli_teardown();

@@ -162,14 +162,14 @@ START_TEST(a_run_that_is_left_out_does_not_meet_an_expectation)
 }
 END_TEST
 
-START_TEST(an_import_warns_before_it_overwrites_an_edit)
+START_TEST(an_import_does_not_overwrite_an_edit_unasked)
 {
 	open_with_agent(NULL);
 	expect("echo '@daily true' >tab; n=$(dtss schedule import --tz UTC tab 2>/dev/null | cut -f 3); "
 	       "dtss schedule edit $n --env DB=prod --cwd /usr >/dev/null; "
-	       "for x in --strict '' ''; do dtss schedule import --tz UTC $x tab >out 2>&1; "
-	       "echo $? $(grep -c -e 'removes the variable DB' -e 'cd /usr' out); done",
-	       "1 2\n0 2\n0 0\n");
+	       "for x in '' --allow=replaced_list ''; do dtss schedule import --tz UTC $x tab >out 2>&1; "
+	       "echo $? $(grep -c -e 'remove the variable DB' -e HOME=/usr out); done",
+	       "1 2\n0 0\n0 0\n");
 	cli_teardown();
 }
 END_TEST
@@ -229,7 +229,7 @@ Suite *suite_story_cli_notify(void)
 	tcase_add_test(tcase, a_schedule_keeps_its_expectation_and_shows_its_last_warnings);
 	tcase_add_test(tcase, an_import_that_conflicts_with_an_expectation_changes_nothing);
 	tcase_add_test(tcase, a_run_that_is_left_out_does_not_meet_an_expectation);
-	tcase_add_test(tcase, an_import_warns_before_it_overwrites_an_edit);
+	tcase_add_test(tcase, an_import_does_not_overwrite_an_edit_unasked);
 	tcase_add_test(tcase, an_option_does_not_become_the_command);
 	tcase_add_test(tcase, a_notification_gets_the_uploads);
 	tcase_add_test(tcase, the_default_command_reports_failed_and_overdue_schedules);

@@ -262,9 +262,11 @@ START_TEST(a_crontab_moves_in)
 	       "--prune");
 	ck_assert_ptr_nonnull(strstr(run.out, "3\tchanged\ttrue-"));
 	ck_assert_ptr_nonnull(strstr(run.out, "4\tas it was\tcat-"));
-	ck_assert_ptr_nonnull(strstr(import("@daily /bin/true\n", "--prune --dry-run"), "-\tremoved\tcat-"));
+	ck_assert_ptr_nonnull(
+		strstr(import("@daily /bin/true\n", "--prune --dry-run --allow replaced_list"), "-\tremoved\tcat-"));
 	ck_assert_ptr_null(strstr(run.err, still));
-	ck_assert_ptr_nonnull(strstr(import("@daily /bin/true\n", "--prune"), "-\tremoved\tcat-"));
+	ck_assert_ptr_nonnull(
+		strstr(import("@daily /bin/true\n", "--prune --allow replaced_list"), "-\tremoved\tcat-"));
 	ck_assert_ptr_nonnull(strstr(import("@daily /bin/true\n", ""), "1\tas it was\ttrue-"));
 	ck_assert_str_eq(run.err, "");
 	cli_shell(&c, &run, "cp tab copy && dtss schedule import copy");
@@ -282,7 +284,7 @@ START_TEST(an_edit_changes_what_it_names_and_an_empty_value_takes_away)
 	cli_shell(&c, &run,
 		  "dtss schedule add --name e --cron @daily --end 2200-01-01 --timeout 1m --on box --tag a --env A=1 "
 		  "--group g --label k=v --cpus 1 --gpus 2 true && "
-		  "dtss schedule edit e --env B=2 --tag b --end '' --timeout '' --group '' --cpus '' --json");
+		  "dtss schedule edit e --env B=2 --tag '' --tag b --end '' --timeout '' --group '' --cpus '' --json");
 	ck_assert_msg(strstr(run.out, "{\"A\":\"1\",\"B\":\"2\"}") && strstr(run.out, "[\"b\",\"dtss:on:box\"]") &&
 			      strstr(run.out, "{\"k\":\"v\"}") && strstr(run.out, "{\"gpu\":2}"),
 		      "%s%s", run.out, run.err);

@@ -122,15 +122,15 @@ START_TEST(a_backfill_runs_the_failure_handler_and_the_final_task_of_each_day)
 }
 END_TEST
 
-START_TEST(a_backfill_warns_if_it_cannot_see_all_earlier_runs)
+START_TEST(a_backfill_refuses_a_run_that_it_cannot_see)
 {
 	expect("dtss schedule add one " NEVER " -- true; dtss schedule backfill one --from 2020-01-01 --to 2020-06-01; "
 	       "dtss wait 1; dtss schedule backfill one --from 2020-01-01 --to 2021-06-01 --dry-run",
 	       "one\n2020-01-01T00:00:00Z\t1\n2021-01-01T00:00:00Z\n");
 	ck_assert_ptr_null(strstr(run.err, "removed from the history"));
-	expect("dtss rm 1 >/dev/null; dtss schedule backfill one --from 2020-01-01 --to 2020-06-01 --dry-run",
-	       "2020-01-01T00:00:00Z\n");
-	ck_assert_ptr_nonnull(strstr(run.err, "removed from the history"));
+	exits("dtss rm 1 >/dev/null; dtss schedule backfill one --from 2020-01-01 --to 2020-06-01", 1,
+	      "removed from the history");
+	expect("dtss ls | wc -l", "0\n");
 }
 END_TEST
 
@@ -243,7 +243,7 @@ Suite *suite_story_cli_schedule_workflow(void)
 	tcase_add_test(tcase, every_task_gets_the_file_or_the_payload);
 	tcase_add_test(tcase, a_backfill_runs_its_days_in_order);
 	tcase_add_test(tcase, a_backfill_runs_the_failure_handler_and_the_final_task_of_each_day);
-	tcase_add_test(tcase, a_backfill_warns_if_it_cannot_see_all_earlier_runs);
+	tcase_add_test(tcase, a_backfill_refuses_a_run_that_it_cannot_see);
 	tcase_add_test(tcase, a_backfill_on_each_worker_runs_every_day_in_order);
 	tcase_add_test(tcase, a_manual_workflow_is_queued_and_a_manual_command_warns_of_overlap);
 	tcase_add_test(tcase, what_cannot_apply_to_a_workflow_is_rejected);

@@ -90,15 +90,15 @@ START_TEST(a_lowered_cap_skips_timed_runs_but_allows_marks_and_notifications)
 }
 END_TEST
 
-START_TEST(a_zero_that_becomes_a_default_is_reported)
+START_TEST(a_zero_does_not_become_a_default)
 {
 	cluster_agent(&c, CLUSTER_SAME, "one", NULL);
 	expect("dtss queue set lab --default-priority -5 --max-timeout 1h --max-cpus 1; dtss submit --queue lab --cpus 2 true",
 	       "--cpus: expected at most 1 CPU");
 	expect("echo [$(dtss submit --priority 0 --timeout 0 true 2>&1 </dev/null)]", "[1]");
-	expect("dtss run -n --queue lab --timeout 0 true", "--timeout 0 selects the default");
-	expect("dtss token create ann --role submitter --queue lab >ann;" AS("ann") "submit --priority 0 true",
-	       "--priority 0 selects the default priority of queue \"lab\"");
+	expect("dtss run -n --queue lab --timeout 0 true", "not 0 for no limit");
+	expect("dtss token create ann --role submitter --queue lab >ann;" AS("ann") "submit --priority 0 --json true",
+	       "\"priority\":0,");
 }
 END_TEST
 
@@ -201,7 +201,7 @@ Suite *suite_story_cli_policy(void)
 	tcase_add_test(t, a_lowered_cap_refuses_a_retry_whose_followers_exceed_it);
 	tcase_add_loop_test(t, a_repair_gets_the_current_defaults, 0, 4);
 	tcase_add_test(t, a_lowered_cap_skips_timed_runs_but_allows_marks_and_notifications);
-	tcase_add_test(t, a_zero_that_becomes_a_default_is_reported);
+	tcase_add_test(t, a_zero_does_not_become_a_default);
 	tcase_add_test(t, a_changed_priority_is_capped_audited_and_durable);
 	tcase_add_test(t, a_queue_has_default_retries);
 	tcase_add_test(t, a_task_is_told_its_resources);

@@ -153,27 +153,21 @@ START_TEST(times_that_come_again_after_a_jump_of_the_clock_leave_the_record)
 }
 END_TEST
 
-START_TEST(a_signal_to_a_paused_schedule_is_recorded_and_its_sender_warned)
+START_TEST(a_pause_skips_only_the_signal_of_a_boot)
 {
-	struct dtss_schedule_request signal = { .what = DTSS_SCHEDULE_SIGNAL, .name = "go" };
+	struct dtss_schedule_request signal = { .what = DTSS_SCHEDULE_SIGNAL, .name = _i ? "go" : "boot:w" };
 
-	slots.task.allow = _i ? DTSS_WARNING_BIT(DTSS_WARNING_SIGNAL_DROPPED) : 0;
-	slots_put("a", NULL, (struct dtss_schedule){ .signal = "go" });
-	slots.task.allow = 0;
+	slots_put("a", NULL, (struct dtss_schedule){ .signal = signal.name });
 	slots_ask(&signal, 0);
-	ck_assert_ptr_null(dtss_node_answer_warning(slots.node, 0));
 	slots_pass(1);
 	verb(DTSS_SCHEDULE_PAUSE, 0);
 	for (int i = 0; i < 2; i++) {
-		const struct dtss_warning *warning;
-
 		slots_pass(60);
 		slots_ask(&signal, 0);
-		warning = dtss_node_answer_warning(slots.node, 0);
-		ck_assert_uint_eq(warning != NULL ? warning->reason : 0, _i ? 0 : DTSS_WARNING_SIGNAL_DROPPED);
+		ck_assert_ptr_null(dtss_node_answer_warning(slots.node, 0));
 	}
 	slots_pass(1);
-	ck_assert_str_eq(status(), "1..2 2x paused signal; ");
+	ck_assert_str_eq(status(), _i ? "" : "1..2 2x paused signal; ");
 }
 END_TEST
 
@@ -189,7 +183,7 @@ Suite *suite_unit_node_schedule_skips(void)
 	tcase_add_test(tcase, an_edit_keeps_the_records_and_a_removal_deletes_them);
 	tcase_add_test(tcase, the_oldest_records_are_dropped_and_counted);
 	tcase_add_test(tcase, times_that_come_again_after_a_jump_of_the_clock_leave_the_record);
-	tcase_add_loop_test(tcase, a_signal_to_a_paused_schedule_is_recorded_and_its_sender_warned, 0, 2);
+	tcase_add_loop_test(tcase, a_pause_skips_only_the_signal_of_a_boot, 0, 2);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }
