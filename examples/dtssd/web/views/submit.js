@@ -63,7 +63,7 @@ const INPUTS = {
     label: "Command",
     rows: 4,
     example: "echo hello",
-    hint: "A worker runs it with sh -c.",
+    hint: "A shell script. It fails at its first failure, also in a pipe.",
     parse: (text) => ["sh", "-c", text],
   },
   name: { label: "Name", hint: "Optional. The task list searches by name." },
@@ -132,6 +132,7 @@ function specification(form) {
       throw new ApiError(400, { error: errorText(error), field: name });
     }
   }
+  if (task.argv) task.checked_shell = true;
   // The image's ENTRYPOINT could ignore the shell that runs the command.
   if (task.image && task.argv && !task.entrypoint) task.entrypoint = "";
   return task;

@@ -214,6 +214,7 @@ export function detailsCard(task) {
       ["Retries", limit > 1 ? `Up to ${number(limit - 1)}` : "None"],
       ["Requeue", task.no_requeue && "Never; the task fails if its worker is lost or stops"],
       ["Rights", task.owner_rights && "All rights of its owner"],
+      ["Shell", task.checked_shell && "Stops at the first failure"],
       ["Snoozes", task.snoozes && !(task.check_every_ms || task.run_if || task.run_unless) ? number(task.snoozes) : null],
       ["Time limit", task.timeout_ms ? duration(task.timeout_ms) : "None"],
       ["Concurrency", limitTags(task.concurrency)],

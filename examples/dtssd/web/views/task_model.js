@@ -26,7 +26,8 @@ import { FAILURES } from "../core/states.js";
  *   after_run?: string, after_run_same_time?: boolean, after_run_offset_ms?: number, uploads?: string,
  *   artifacts?: string[], reason?: string, reason_text?: string, strict?: boolean, allow?: string[],
  *   args_preview?: string, error_message?: string, fingerprint?: string,
- *   no_requeue?: boolean, owner_rights?: boolean, warnings?: import("../core/states.js").Warning[]}} Task
+ *   no_requeue?: boolean, owner_rights?: boolean, checked_shell?: boolean,
+ *   warnings?: import("../core/states.js").Warning[]}} Task
  */
 
 /** @param {Task} task @returns {Attempt | undefined} */
