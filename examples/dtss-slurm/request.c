@@ -333,6 +333,9 @@ static void add_dependency(json_t *task, char *text)
 		if (!json_lists(task, "after", entry))
 			json_array_append_new(member_of(task, "after", json_array), json_string(entry));
 	}
+	/* In Slurm, afternotok with several jobs means that all of them must fail. */
+	if (strcmp(when, "notok") == 0 && !json_lists(task, "allow", "missed_failure"))
+		json_array_append_new(member_of(task, "allow", json_array), json_string("missed_failure"));
 }
 
 static void add_start(json_t *task)

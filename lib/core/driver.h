@@ -133,8 +133,6 @@ int queue_has_keys(const struct dtss_sched *s, const char *name); /* 0: the engi
 int limit_override_next(const struct dtss_sched *s, const void **at, struct dtss_limit_settings *ret_settings);
 /* limit_table.c: returns 1 if the key is not shared, and an unfinished task of another owner names it. */
 int limit_has_other_owner(const struct dtss_sched *s, const char *key, const char *owner);
-/* Returns 1 if the task with this ID still holds a debounce key. */
-int debounce_is_pending(const struct dtss_sched *s, uint64_t id);
 
 /*
  * dtss_sched_lead() in slices of about budget tasks, keys or values. Returns 1 if it must be called again, with the same time

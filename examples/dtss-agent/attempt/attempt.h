@@ -177,9 +177,8 @@ void attempts_keep_output(struct attempts *all, uint64_t now_ns);
 int attempt_has_succeeded(const struct attempt *a);
 /* Returns 1 if the command runs in a temporary directory or in a container. */
 int attempt_has_own_directory(const struct attempt *a);
-/* attempt_warn.c: call the first once the directory is chosen, and the second once the dependencies' results are there. */
+/* attempt_warn.c: call it once the directory is chosen. */
 void attempt_warn_of_environment(struct attempt *a, const struct dtss_task_spec *spec);
-void attempt_warn_of_results(struct attempt *a);
 /* Adds the warning literal_value about what, and prints the line in the task's stderr. Neither may contain a secret. */
 void attempt_warn_of_literal(const struct attempts *all, struct attempt *a, const char *what, const char *line);
 /* Notes that the task may not enter the submitter's directory. */

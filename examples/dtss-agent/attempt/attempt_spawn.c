@@ -302,7 +302,6 @@ static int attempt_place(struct attempt *a, const struct attempts *all)
 		err = attempt_directory(a, all);
 	if (!err)
 		err = attempt_group(a, all);
-	attempt_warn_of_results(a);
 	a->spawn.cwd = a->cwd;
 	return err;
 }

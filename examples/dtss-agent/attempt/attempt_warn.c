@@ -50,18 +50,6 @@ void attempt_warn_of_access(struct attempt *a)
 		warnings_add(&a->warnings, NULL, DTSS_WARNING_OTHER_ENVIRONMENT, "");
 }
 
-/* Returns 1 if the text has a wildcard for all entries of $DTSS_RESULTS, and no test that could skip the links. */
-static int lists_all_results(const char *text)
-{
-	for (const char *at = text; (at = strstr(at, "DTSS_RESULTS"));) {
-		at += strlen("DTSS_RESULTS");
-		at += strspn(at, "}\"");
-		if (at[0] == '/' && at[1 + (at[1] == '"')] == '*' && strchr(" \t\n/;|&<>)`'\"", at[2 + (at[1] == '"')]))
-			return !strstr(text, " -L ");
-	}
-	return 0;
-}
-
 /* This warning must not fail a strict task, so such a task gets only the line in its stderr. */
 void attempt_warn_of_literal(const struct attempts *all, struct attempt *a, const char *what, const char *line)
 {
@@ -70,13 +58,6 @@ void attempt_warn_of_literal(const struct attempts *all, struct attempt *a, cons
 	attempt_note(all, a, line);
 	if (!a->warnings.is_strict)
 		warnings_add(&a->warnings, NULL, DTSS_WARNING_LITERAL_VALUE, what);
-}
-
-void attempt_warn_of_results(struct attempt *a)
-{
-	for (char **at = a->spawn.argv; a->heritage.links > 0 && *at; at++)
-		if (lists_all_results(*at))
-			warnings_add(&a->warnings, NULL, DTSS_WARNING_DUPLICATE_RESULTS, "");
 }
 
 void attempt_warn_of_kills(struct attempt *a, int count)

@@ -98,7 +98,6 @@ static int links_make(struct heritage *h)
 		snprintf(file, sizeof file, "%llu", (unsigned long long)h->parts[i].task);
 		if (name[0] == '.' || strchr(name, '/') || !name[strspn(name, "0123456789")])
 			continue;
-		h->links++;
 		if (symlinkat(file, h->own, name) < 0 && errno != EEXIST)
 			err = errno;
 	}

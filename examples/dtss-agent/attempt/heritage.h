@@ -43,7 +43,6 @@ struct heritage {
 	json_t *outcome;           /* that outcome, as environment variables */
 	struct text sources;       /* the IDs of the dependencies that declare artifacts, as uint64_t */
 	uint64_t incomplete;       /* an array with missing results, because of which all are withheld; or 0 */
-	size_t links;              /* results that are also there under a name */
 	int made;                  /* the place is there */
 	int err;                   /* why it cannot be had */
 	char outage[160];          /* why the scheduler did not provide it; "": err is of this machine */

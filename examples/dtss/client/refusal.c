@@ -4,7 +4,10 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include "dtss/base/member.h"
+#include "dtss/client/again.h"
 #include "dtss/client/key.h"
+
+#define WORKFLOW_TASK_KEY "%s-%s/%s" /* the workflow, --key and the task, as workflow_submit() joins them */
 
 static const struct cli *online;
 static char given_key[DTSS_NAME_LEN_MAX + 1];     /* the value of --key */
@@ -22,7 +25,21 @@ void refusal_init(const struct cli *cli)
 void refusal_name_workflow(const char *workflow, const char *task)
 {
 	if (given_key[0])
-		snprintf(first_key, sizeof first_key, "%s-%s/%s", workflow, given_key, task);
+		snprintf(first_key, sizeof first_key, WORKFLOW_TASK_KEY, workflow, given_key, task);
+}
+
+json_t *refusal_repeated_task(const char *workflow, const char *task)
+{
+	struct call call = { .quiet = 1 };
+	char key[sizeof first_key];
+	json_t *stored = NULL;
+	long long id;
+
+	snprintf(key, sizeof key, WORKFLOW_TASK_KEY, workflow, given_key, task);
+	if (given_key[0] && key_look_up(online, key, &id) == KEY_REMEMBERED && call_ask_task(online, &call, id) == 0)
+		stored = json_incref(call.json);
+	call_fini(&call);
+	return stored;
 }
 
 static int is_repetition(const json_t *task)
@@ -50,7 +67,7 @@ int refuse_at(const json_t *task, uint32_t code, const char *place, const char *
 
 int refuse_request(const json_t *task, uint32_t code, const char *fmt, ...)
 {
-	char message[2 * DTSS_WARNING_LEN_MAX];
+	char message[PATH_LEN_MAX + 2 * SENTENCE_MAX];
 	va_list args;
 
 	va_start(args, fmt);

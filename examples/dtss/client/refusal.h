@@ -21,5 +21,7 @@ int refuse_at(const json_t *task, uint32_t code, const char *place, const char *
 void refusal_init(const struct cli *cli);
 /* Declares that the command line's --key belongs to a run of this workflow, which has a task of this name. */
 void refusal_name_workflow(const char *workflow, const char *task);
+/* Returns the stored task of that name if --key repeats a run of the workflow, or NULL. The caller owns the reference. */
+json_t *refusal_repeated_task(const char *workflow, const char *task);
 
 #endif

@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include "common/json/json_container.h"
+#include "dtss/client/refusal.h"
 #include "dtss/files/files.h"
-#include "dtss/output/warn.h"
 #include "dtss/run/complete.h"
 #include "dtss/select/group.h"
 #include "dtss/spec/caller.h"
@@ -111,15 +111,15 @@ static void print_task(const struct cli *cli, json_t *task, size_t number)
 			print_member(member, value);
 }
 
-/* ---- the warnings that the scheduler would give ---- */
+/* ---- the dependencies that the scheduler would refuse ---- */
 
-static int warn_task(void *tasks, size_t task, uint32_t reason, const char *message)
+static int refuse_task(void *tasks, size_t task, uint32_t reason, const char *message)
 {
-	return warn_at(json_array_get(tasks, task), reason, "", message);
+	return refuse_at(json_array_get(tasks, task), reason, "", message);
 }
 
-/* Steals an array of checked tasks. Returns -1 if a strict task has a warning. */
-static int warn_graph(json_t *tasks)
+/* Steals an array of checked tasks. Returns -1 after printing a refusal. */
+static int check_graph(json_t *tasks)
 {
 	const size_t count = json_array_size(tasks);
 	struct json_reader r = { 0 };
@@ -128,7 +128,7 @@ static int warn_graph(json_t *tasks)
 	int rc = specs && nodes ? 0 : out_of_memory();
 
 	if (rc == 0 && json_read_tasks(&r, tasks, specs) == 0)
-		rc = dtss_graph_warn(specs, count, 0, nodes, warn_task, tasks);
+		rc = dtss_graph_warn(specs, count, 0, nodes, refuse_task, tasks);
 	json_reader_fini(&r);
 	json_decref(tasks);
 	return rc;
@@ -177,14 +177,14 @@ static int show_jobs(struct cli *cli, char *text, size_t len, const char *key)
 	if (rc == 0 && key)
 		rc = jobs_give_keys(&jobs, key);
 	if (rc == 0 && !jobs.lines)
-		rc = warn_graph(json_incref(jobs.tasks));
+		rc = check_graph(json_incref(jobs.tasks));
 	for (size_t i = 0; rc == 0 && i < jobs.count; i++) {
 		json_t *task = jobs_task(&jobs, i);
 
 		if (!task)
 			abort();
 		if (jobs.lines && json_object_get(task, "after"))
-			rc = warn_graph(json_pack("[o]", files_checkable(task)));
+			rc = check_graph(json_pack("[o]", files_checkable(task)));
 		if (rc == 0)
 			print_task(cli, task, i + 1);
 		json_decref(task);
@@ -229,7 +229,7 @@ static int show_command(struct cli *cli)
 		say("%s", p.sentence);
 		return -1;
 	}
-	if (warn_graph(json_pack("[o]", files_checkable(cli->task))) != 0)
+	if (check_graph(json_pack("[o]", files_checkable(cli->task))) != 0)
 		return -1;
 	print_task(cli, cli->task, 1);
 	return 0;

@@ -11,6 +11,7 @@
 #include "common/os/libc.h"
 #include "common/rfc3339.h"
 #include "common/script.h"
+#include "dtss/client/refusal.h"
 #include "dtss/files/files.h"
 #include "dtss/output/warn.h"
 #include "dtss/view/view.h"
@@ -28,7 +29,8 @@
 	" ms s sec secs second seconds m min mins minute minutes h hr hrs hour hours d day days week weeks month months " \
 	"k K KB KiB M mb MB MiB g G gb GB GiB T TB TiB "
 #define SIMILAR_PROGRAMS                                                                                               \
-	" dtss sbatch srun docker podman kubectl helm pip pip3 celery git wget systemctl systemd-run flock "
+	" dtss sbatch srun docker docker-compose podman kubectl helm pip pip3 celery git wget systemctl systemd-run "  \
+	"flock aws az rclone snakemake playwright artisan "
 
 static int is_listed(const char *list, const char *word, size_t len)
 {
@@ -62,7 +64,7 @@ int mistakes_in_path(const char *dirs, const char *word)
 	return 0;
 }
 
-/* Warns with the corrected command line, in which "..." stands for the options that were given. */
+/* Refuses with the corrected command line, in which "..." stands for the options that were given. */
 static int suggest(const struct cli *cli, uint32_t reason, const char *problem, const char *options, char **words,
 		   int count)
 {
@@ -74,8 +76,8 @@ static int suggest(const struct cli *cli, uint32_t reason, const char *problem, 
 		(void)json_array_append_new(json_object_get(command, "argv"), json_string(words[i]));
 	task_command(command, text, sizeof text);
 	json_decref(command);
-	return warn_request(cli->task, reason, "%s; you probably meant: %s%s%s %s", problem, cli->program,
-			    has_options || cli->command->flags & COMMAND_EDITS ? " ..." : "", options, text);
+	return refuse_request(cli->task, reason, "%s; you probably meant: %s%s%s %s", problem, cli->program,
+			      has_options || cli->command->flags & COMMAND_EDITS ? " ..." : "", options, text);
 }
 
 /* A path with a space may exist only on the worker, so the space must look like the start of an argument. */
@@ -117,7 +119,26 @@ static int suggest_env(const struct cli *cli, char **words, int count)
 	json_decref(options);
 	snprintf(problem, sizeof problem, "\"%.64s\" is run as the program, because no shell reads the command",
 		 words[0]);
-	return suggest(cli, DTSS_WARNING_MISPLACED_ARGUMENT, problem, fix, words + at, count - at);
+	return suggest(cli, REFUSE_ALWAYS, problem, fix, words + at, count - at);
+}
+
+/* Returns 1 for a word such as 30 or 30m, but not for a program such as 7z. */
+static int is_amount(const char *word)
+{
+	const char *unit = word + strspn(word, "0123456789.");
+
+	return unit > word && (!*unit || is_listed(UNITS, unit, strlen(unit)));
+}
+
+static int has_option_value(const struct cli *cli)
+{
+	const char *option;
+	json_t *value;
+
+	json_object_foreach (cli->given, option, value)
+		if (json_string_length(value) > 0)
+			return 1;
+	return 0;
 }
 
 /* In "--timeout 2 h" or "--tag a b -- make", the rest of an option's value is the first word of the command. */
@@ -134,14 +155,14 @@ static int check_stray(const struct cli *cli, const char *word, int has_dashes)
 
 		if (field && number[0] && !number[strspn(number, "0123456789")] &&
 		    is_listed(" DURATION SIZE ", field->option.value, strlen(field->option.value)))
-			return warn_request(
+			return refuse_request(
 				cli->task, DTSS_WARNING_MISPLACED_ARGUMENT,
 				"--%s %s: \"%s\" is run as the program; write the unit without a space, as in 2h, 1d or 8G",
 				option, number, word);
 	}
-	if (!has_dashes && !strchr("0123456789", word[0]) && !strchr(word, '='))
+	if (!has_option_value(cli) || (!has_dashes && !is_amount(word) && !strchr(word, '=')))
 		return 0;
-	return warn_request(
+	return refuse_request(
 		cli->task, DTSS_WARNING_MISPLACED_ARGUMENT,
 		"\"%.64s\" is run as the program; an option takes one word, so quote its value or repeat the option, "
 		"and put -- before the command",
@@ -163,6 +184,12 @@ static int check_pattern(const struct cli *cli, char **words, int count, int end
 	return suggest(cli, DTSS_WARNING_MISPLACED_ARGUMENT, problem, fix, words + end + 1, count - end - 1);
 }
 
+static int is_similar_program(const char *word)
+{
+	return is_listed(SIMILAR_PROGRAMS, path_last_part(word), strlen(path_last_part(word)));
+}
+
+/* A similar program takes the rest of the words, also after a wrapper such as nice or ssh. */
 static int check_late_option(const struct cli *cli, char **words, int count, int end)
 {
 	const char *program = path_last_part(words[0]);
@@ -170,7 +197,7 @@ static int check_late_option(const struct cli *cli, char **words, int count, int
 	const size_t def_count = cli->table->options(cli->command, defs);
 	char problem[PART_MAX], fix[PART_MAX];
 
-	for (int i = 1; i < end && !is_listed(SIMILAR_PROGRAMS, program, strlen(program)); i++) {
+	for (int i = 1; i < end && !is_similar_program(words[i - 1]); i++) {
 		const size_t len = strncmp(words[i], "--", 2) == 0 ? strcspn(words[i] + 2, "=") : 0;
 
 		for (size_t k = 0; len > 0 && is_listed(OWN_OPTIONS, words[i] + 2, len) && k < def_count; k++) {
@@ -180,8 +207,7 @@ static int check_late_option(const struct cli *cli, char **words, int count, int
 			    json_object_get(cli->given, defs[k].name))
 				continue;
 			snprintf(problem, sizeof problem,
-				 "--%s follows the command, so it goes to %.40s (if that is "
-				 "intended, put -- before the command)",
+				 "--%s follows the command, so it goes to %.40s (for that, put -- before the command)",
 				 defs[k].name, program);
 			snprintf(fix, sizeof fix, " %s%s%s%s --", words[i], has_value ? " " : "",
 				 has_value ? words[i + 1] : "", i + has_value + 1 < count ? " ..." : "");
@@ -191,26 +217,35 @@ static int check_late_option(const struct cli *cli, char **words, int count, int
 	return 0;
 }
 
-/* Such a script may be correct without its directives, so the warning never refuses one, even in strict mode. */
-static void check_directives(const struct cli *cli, char **words, int count)
+/* Slurm reads directives only before the first command. Later ones may belong to a script that this one writes. */
+static int has_directives(const char *text)
+{
+	for (const char *line = text; *line == '#'; line += strspn(line, " \t\r\n")) {
+		if (strncmp(line, "#SBATCH", strlen("#SBATCH")) == 0 && strspn(line + strlen("#SBATCH"), " \t") > 0)
+			return 1;
+		line += strcspn(line, "\n");
+	}
+	return 0;
+}
+
+static int check_directives(const struct cli *cli, char **words, int count)
 {
 	const char *script =
 		words[count > 1 && is_listed(" sh bash ", path_last_part(words[0]), strlen(path_last_part(words[0])))];
 	FILE *file = is_file(script, R_OK) ? fopen(script, "re") : NULL;
-	char head[SCRIPT_HEAD_BYTES] = "\n";
-	json_t *policy;
+	char head[SCRIPT_HEAD_BYTES] = "";
 
 	if (!file)
-		return;
-	(void)!fread(head + 1, 1, sizeof head - 2, file);
+		return 0;
+	(void)!fread(head, 1, sizeof head - 1, file);
 	(void)fclose(file);
-	if (!strstr(head, "\n#SBATCH ") && !strstr(head, "\n#SBATCH\t"))
-		return;
-	policy = json_pack("{s:O*}", "allow", json_object_get(cli->task, "allow"));
-	(void)warn_request(policy, DTSS_WARNING_IGNORED_DIRECTIVE,
-			   "the script's #SBATCH lines are ignored; to apply them, submit it with the sbatch in "
-			   "PREFIX/lib/dtss/slurm; see dtss-slurm(1)");
-	json_decref(policy);
+	if (!has_directives(head + strspn(head, "\r\n")))
+		return 0;
+	return refuse_request(
+		cli->task, DTSS_WARNING_IGNORED_DIRECTIVE,
+		"the #SBATCH lines of %.80s would be ignored; to apply them, submit it with the sbatch in "
+		"PREFIX/lib/dtss/slurm; see dtss-slurm(1)",
+		script);
 }
 
 /* GNU parallel itself may be the command, also after a wrapper such as nice. */
@@ -238,16 +273,17 @@ int mistakes_check(const struct cli *cli, char **words, int count)
 
 	if (json_object_get(cli->given, "at") && rfc3339_parse(task_text(cli->task, "not_before"), &start_ns) == 0 &&
 	    start_ns < dtss_now().wall_ns - PAST_NS &&
-	    warn_request(cli->task, DTSS_WARNING_LITERAL_VALUE, "--at %s is in the past, so it does not delay the task",
-			 task_text(cli->given, "at")) != 0)
+	    refuse_request(cli->task, DTSS_WARNING_LITERAL_VALUE,
+			   "--at %s is in the past, so the task would start now; correct the time, or omit --at",
+			   task_text(cli->given, "at")) != 0)
 		return -1;
 	if (is_program && words[0][0] == '-')
-		return warn_request(cli->task, DTSS_WARNING_MISPLACED_ARGUMENT,
-				    "\"%.64s\" is taken as the name of a program; put options before --", words[0]);
+		return refuse_request(cli->task, REFUSE_ALWAYS,
+				      "\"%.64s\" is taken as the name of a program; put options before --", words[0]);
 	if (is_program && count > 1 && is_variable(words[0]))
 		return suggest_env(cli, words, count);
 	if (is_program && is_shell_command(words[0]) && json_object_get(cli->given, "each"))
-		return warn_request(
+		return refuse_request(
 			cli->task, DTSS_WARNING_SHELL_SYNTAX,
 			"no shell reads the command, so all of it is taken as the name of a program; "
 			"use a shell and write \"$1\" for the item, as in: bash -eo pipefail -c 'sort \"$1\" | uniq'");
@@ -257,23 +293,23 @@ int mistakes_check(const struct cli *cli, char **words, int count)
 			       "the name of a program",
 			       strpbrk(words[0], "|;") ? " -- bash -eo pipefail -c" : " -- sh -c", words, 1);
 	if (is_program && is_workflow_file(words[0]) && count == 1)
-		return warn_request(cli->task, DTSS_WARNING_MISPLACED_ARGUMENT,
-				    "%.64s is run as a program, not as a workflow; you probably meant: %s%s -f %s",
-				    words[0], cli->command->flags & COMMAND_WRAPS ? "dtss submit --wait" : cli->program,
-				    strchr(cli->command->name, ' ') ? " ..." : "", words[0]);
+		return refuse_request(cli->task, DTSS_WARNING_MISPLACED_ARGUMENT,
+				      "%.64s is run as a program, not as a workflow; you probably meant: %s%s -f %s",
+				      words[0],
+				      cli->command->flags & COMMAND_WRAPS ? "dtss submit --wait" : cli->program,
+				      strchr(cli->command->name, ' ') ? " ..." : "", words[0]);
 	if (has_parallel_items(words, count) &&
-	    warn_request(cli->task, DTSS_WARNING_MISPLACED_ARGUMENT,
-			 "::: is passed to the command as an ordinary argument; to run a command for each item, "
-			 "use dtss %s --each ITEM... -- COMMAND",
-			 cli->command->flags & COMMAND_WRAPS ? "run" : "submit") != 0)
+	    refuse_request(cli->task, DTSS_WARNING_MISPLACED_ARGUMENT,
+			   "::: is passed to the command as an ordinary argument; to run a command for each item, "
+			   "use dtss %s --each ITEM... -- COMMAND",
+			   cli->command->flags & COMMAND_WRAPS ? "run" : "submit") != 0)
 		return -1;
 	while (end < count && strcmp(words[end], "--") != 0)
 		end++;
 	if (!json_object_get(cli->given, "--") &&
 	    (check_pattern(cli, words, count, end) != 0 || check_late_option(cli, words, count, end) != 0))
 		return -1;
-	check_directives(cli, words, count);
-	return 0;
+	return check_directives(cli, words, count);
 }
 
 /* Returns the directory in which the task runs, or NULL if this machine cannot see it. */

@@ -6,7 +6,7 @@
 
 /* Returns 1 if word is a program in one of dirs, which has the format of PATH or is NULL. */
 int mistakes_in_path(const char *dirs, const char *word);
-/* Warns if these words, at least one, are probably not the command that was meant. Returns as warn_request() does. */
+/* Refuses these words, at least one, if they are probably not the command that was meant. Returns as refuse_request(). */
 int mistakes_check(const struct cli *cli, char **words, int count);
 /*
  * Warns if the task's notification, or with checks_command its command, starts with a relative program that its directory lacks.

@@ -11,9 +11,9 @@
 #include "dtss/client/cells.h"
 #include "dtss/client/filter.h"
 #include "dtss/client/pages.h"
+#include "dtss/client/refusal.h"
 #include "dtss/client/runs.h"
 #include "dtss/client/schedule_path.h"
-#include "dtss/output/warn.h"
 #include "dtss/schedule/period.h"
 #include "dtss/view/view.h"
 
@@ -248,7 +248,7 @@ static void drop_by_records(struct backfill *b, const json_t *runs)
 }
 
 /* The scheduler does not wait for a missing predecessor from before the schedule's creation, even if older runs exist. */
-static int warn_gap(const struct backfill *b, const json_t *task, const json_t *runs)
+static int check_gap(const struct backfill *b, const json_t *task, const json_t *runs)
 {
 	const int64_t ns = b->times[0].ns + task_number(task, "after_run_offset_ms") * (NS_PER_S / 1000);
 	char needed[RFC3339_LEN];
@@ -259,9 +259,9 @@ static int warn_gap(const struct backfill *b, const json_t *task, const json_t *
 		order = strncmp(task_text(json_array_get(runs, i), "local_time"), needed, (size_t)len);
 	if (order >= 0 || ns > task_time(b->schedule, "created"))
 		return 0;
-	return warn_request(b->cli->task, DTSS_WARNING_DOUBTFUL_DEPENDENCY,
-			    "%s does not wait for the missing run of %.*s; backfill it, then use dtss rerun --stale",
-			    task_text(task, "name"), len, needed);
+	return refuse_request(b->cli->task, DTSS_WARNING_DOUBTFUL_DEPENDENCY,
+			      "%s would not wait for the missing run of %.*s; start the backfill there with --from",
+			      task_text(task, "name"), len, needed);
 }
 
 static int warn_about_history(const struct backfill *b, struct call *call, json_t *runs)
@@ -275,7 +275,7 @@ static int warn_about_history(const struct backfill *b, struct call *call, json_
 
 	json_array_foreach (json_object_get(b->schedule, "tasks"), i, each)
 		if (rc == 0 && strcmp(task_text(each, "after_run"), all.schedule) == 0)
-			rc = warn_gap(b, each, runs);
+			rc = check_gap(b, each, runs);
 	return rc;
 }
 

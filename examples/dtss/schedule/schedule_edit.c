@@ -143,15 +143,15 @@ static int merge_image(struct cli *cli, json_t *task)
 	return 0;
 }
 
-/* Released scripts may omit the "--", so a word that could be a program still replaces the command. */
+/* Without "--", the word may be a second name or the rest of an option's value. */
 static int check_bare_command(const struct cli *cli, const json_t *old)
 {
 	char command[COMMAND_TEXT_MAX];
 
 	schedule_command_text(old, command, sizeof command);
-	return warn_request(
+	return refuse_request(
 		cli->task, DTSS_WARNING_MISPLACED_ARGUMENT,
-		"\"%.64s\" replaces the schedule's command (if that is intended, put -- before it); the old command: %s",
+		"\"%.64s\" would replace the schedule's command (for that, put -- before it); the old command: %s",
 		cli->operands[1], command);
 }
 

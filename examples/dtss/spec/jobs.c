@@ -396,7 +396,7 @@ static int check_task(const json_t *task, long element, int among, struct proble
 	if (rc == 0 && (rc = dtss_spec_check(&spec, &found)) != 0)
 		problem_of(p, rc, &found, element);
 	if (rc == 0 && needs_note(task) != 0)
-		rc = problem_set(p, DTSS_E_INVALID, "the task is strict and has a warning");
+		rc = problem_set(p, DTSS_E_INVALID, "the task is refused for its memory");
 	json_reader_fini(&r);
 	return rc;
 }

@@ -6,6 +6,7 @@
 #include "common/json/json.h"
 #include "common/json/json_container.h"
 #include "dtss/client/again.h"
+#include "dtss/client/refusal.h"
 #include "dtss/output/warn.h"
 #include "dtss/view/view.h"
 
@@ -21,21 +22,18 @@ static int is_strict; /* One of the noted tasks is. */
 
 static int check_memory(const json_t *task)
 {
-	static int warned;
-	long long bytes = task_number(json_object_get(task, "resources"), "memory");
+	const long long bytes = task_number(json_object_get(task, "resources"), "memory");
 
 	if (bytes >= MEGABYTE && bytes < DOCKER_MEMORY_MIN && json_object_get(task, "image"))
-		return warn_request(
+		return refuse_request(
 			task, DTSS_WARNING_SMALL_MEMORY,
 			"a container task requests less than 6M of memory, which is Docker's minimum; raise --mem");
-	if (bytes <= 0 || bytes >= MEMORY_PLAUSIBLE_MIN || bytes % MEGABYTE == 0 ||
-	    (warned && !json_is_true(json_object_get(task, "strict"))))
+	if (bytes <= 0 || bytes >= MEMORY_PLAUSIBLE_MIN || bytes % MEGABYTE == 0)
 		return 0;
-	warned = !json_lists(task, "allow", dtss_reason_code(DTSS_WARNING_SMALL_MEMORY));
-	return warn_request(task, DTSS_WARNING_SMALL_MEMORY,
-			    "a task requests only %lld bytes of memory; a size without a unit means bytes, "
-			    "so write %lldM for megabytes",
-			    bytes, bytes);
+	return refuse_request(task, DTSS_WARNING_SMALL_MEMORY,
+			      "a task requests only %lld bytes of memory; a size without a unit means bytes, "
+			      "so write %lldM for megabytes",
+			      bytes, bytes);
 }
 
 /* Returns the words that a worker must list as its "containers", or NULL for a task without an image. */

@@ -115,13 +115,12 @@ void parameters_check_size(struct workflow *w)
 {
 	json_t *list = workflow_parameters(w);
 
-	if (!list)
-		workflow_warn(
+	if (!list && json_object_size(w->given) > 0)
+		workflow_refuse(
 			w, tree_get(w->tree.top, "set"), DTSS_WARNING_LOST_PARAMETER,
-			"the parameters are not recorded and cannot be overridden later, because they exceed %d KiB "
-			"or a name is not 1 to %d bytes long",
+			"a later edit would lose the values of --set, because the parameters exceed %d KiB or a "
+			"name is not 1 to %d bytes long; shorten them, or put the values in the file",
 			DTSS_PARAMETERS_BYTES_MAX >> 10, DTSS_NAME_LEN_MAX);
-	workflow_assign_warnings(w, w->defaults);
 	json_decref(list);
 }
 
@@ -135,10 +134,11 @@ void parameters_check_hidden(struct workflow *w, const struct node *at, const js
 		const char *own = json_string_value(json_object_get(json_object_get(task, "env"), name));
 
 		if (own && json_object_get(w->exported, name) && !strstr(own, json_string_value(value)))
-			workflow_warn(w, at, DTSS_WARNING_LOST_PARAMETER,
-				      "--set %s does not reach the command, because env sets a variable of that name; "
-				      "remove it from env, or rename one of the two",
-				      name);
+			workflow_refuse(
+				w, at, DTSS_WARNING_LOST_PARAMETER,
+				"--set %s does not reach the command, because env sets a variable of that name; "
+				"remove it from env, or rename one of the two",
+				name);
 	}
 }
 
@@ -237,9 +237,9 @@ static json_t *verbatim(struct workflow *w, const struct node *n, enum text_use 
 		if (parse_reference(at, name) > 0)
 			return refuse_reference(w, n, name, use);
 	if (use == TEXT_KEY && next_variable(w, n->text, name))
-		workflow_warn(w, n, DTSS_WARNING_LITERAL_VALUE,
-			      "$%s stays literal in \"%s\", because parameters are not substituted there", name,
-			      n->text);
+		workflow_refuse(w, n, DTSS_WARNING_LITERAL_VALUE,
+				"$%s stays literal in \"%s\", because parameters are not substituted there", name,
+				n->text);
 	return json_string(n->text);
 }
 
@@ -299,8 +299,8 @@ static int check_typography(struct workflow *w, const struct node *n, enum text_
 			found);
 	found = use == TEXT_SCRIPT ? NULL : typography_in_key(n->text);
 	if (found)
-		workflow_warn(w, n, DTSS_WARNING_LITERAL_VALUE, "%s in a value; quote the value if it is intended",
-			      found);
+		workflow_refuse(w, n, DTSS_WARNING_LITERAL_VALUE, "%s in a value; quote the value if it is intended",
+				found);
 	return 0;
 }
 
@@ -321,7 +321,7 @@ json_t *parameters_text(struct workflow *w, const struct node *n, enum text_use 
 	if (use == TEXT_WORD && text[0] == '$' && text[1] == '$')
 		return substitute(w, n, text + (strncmp(text, "$${{", 4) != 0));
 	if (next_variable(w, text, name))
-		workflow_warn(
+		workflow_refuse(
 			w, n, DTSS_WARNING_LITERAL_VALUE,
 			"$%s stays literal here, because no shell reads this value; write ${{ %s }} to substitute the parameter",
 			name, name);

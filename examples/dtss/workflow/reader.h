@@ -14,7 +14,8 @@
  *	workflow.c       the structure of the file
  *	values.c         converts one value, by the type of its key, into members of a task
  *	parameters.c     declares, substitutes and exports parameters
- *	habits.c         warns about the syntax of other workflow tools
+ *	habits.c         refuses the syntax of other workflow tools
+ *	trigger.c        supplies the variables of a schedule to a workflow that runs once
  *	script.c         chooses the interpreter of a script
  *	flow_task.c      conditions, joins, items and sensors
  *	workflow_task.c  combines the keys of one mapping, and a task's settings with the file's defaults
@@ -43,9 +44,9 @@ int workflow_value(struct workflow *w, const struct workflow_key *key, const str
 
 /* parameters.c: reads "set", which may be NULL, and the values given on the command line. */
 int parameters_read(struct workflow *w, const struct node *declared, json_t *given);
-/* Warns if the parameters are too large to be recorded. */
+/* Notes a mistake if values of --set are too large for a schedule to record. */
 void parameters_check_size(struct workflow *w);
-/* Warns if the task's own variable hides a value of --set. */
+/* Notes a mistake if the task's own variable hides a value of --set. */
 void parameters_check_hidden(struct workflow *w, const struct node *at, const json_t *task);
 enum text_use {
 	TEXT_VALUE,   /* ${{ NAME }} is substituted */
@@ -64,8 +65,12 @@ int parameters_export(const struct workflow *w, const struct node *at, json_t *t
 /* habits.c: checks a scalar, and the indices of an array. */
 void habits_check_text(struct workflow *w, const struct node *n, enum text_use use);
 void habits_check_array(struct workflow *w, const struct node *n, const char *indices);
-/* Checks that the tasks do not depend on variables that only a schedule sets. */
-void habits_check_unscheduled(struct workflow *w);
+
+/*
+ * trigger.c: gives the tasks the variables of a schedule's run, and notes a mistake for each that is needed but has no value.
+ * If inherits is 1, values may come from the caller's environment.
+ */
+int trigger_supply(struct workflow *w, int inherits);
 
 /* script.c: returns the position of the script in a command such as [sh, -c, SCRIPT], or 0. */
 size_t script_position(const json_t *argv);

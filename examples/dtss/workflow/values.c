@@ -156,9 +156,9 @@ static json_t *pair_of(struct workflow *w, const struct node *key, const struct 
 	if (!is_text)
 		return node_is_absent(value) ? json_null() : convert(w, value, schema, field);
 	if (node_is_absent(value) && !node_is_empty(value))
-		workflow_warn(w, value, DTSS_WARNING_LITERAL_VALUE,
-			      "%s is set to the text \"%s\"; put it in quotes if that is intended", key->text,
-			      value->text);
+		workflow_refuse(w, value, DTSS_WARNING_LITERAL_VALUE,
+				"%s is set to the text \"%s\"; put it in quotes if that is intended", key->text,
+				value->text);
 	return parameters_text(w, value, strcmp(field->name, "env") == 0 ? TEXT_WORD : TEXT_VALUE);
 }
 

@@ -90,16 +90,21 @@ static void assign_refusals(struct workflow *w, const json_t *task)
 /* Returns -1 if the file is refused. */
 static int print_refusals(const struct workflow *w)
 {
-	char place[PATH_MAX + 32];
 	const char *message;
 	json_t *noted;
 	int count = 0;
 
 	refusal_name_workflow(w->name, task_text(json_array_get(w->tasks, 0), "name"));
 	json_object_foreach (w->refusals, message, noted) {
-		snprintf(place, sizeof place, "%s:%lld: ", w->path,
-			 (long long)json_integer_value(json_array_get(noted, 0)));
-		if (refuse_at(NULL, (uint32_t)json_integer_value(json_array_get(noted, 1)), place, message) == 0)
+		const uint32_t code = (uint32_t)json_integer_value(json_array_get(noted, 1));
+		char hint[96] = "";
+
+		/* Some commands that read workflows lack the option --allow. */
+		if (code != REFUSE_ALWAYS)
+			snprintf(hint, sizeof hint, " (if this is intended, add \"allow: [%s]\")",
+				 dtss_reason_code(code));
+		if (refuse_request(NULL, REFUSE_ALWAYS, "%s:%lld: %s%s", w->path,
+				   (long long)json_integer_value(json_array_get(noted, 0)), message, hint) == 0)
 			return 0; /* The request is a repetition. */
 		if (++count == JOBS_TOLD_MAX)
 			break;
@@ -328,6 +333,8 @@ static void *allocate_or_exit(size_t size)
 
 static int read_file(struct cli *cli, const char *path, char *text, size_t len, struct workflow *w)
 {
+	const int runs_once = cli->command && cli->command->flags & COMMAND_RUNS_WORKFLOW;
+
 	*w = (struct workflow){ .path = path,
 				.text = text,
 				.is_deployed = cli->command && cli->command->flags & COMMAND_DEPLOYS,
@@ -351,10 +358,11 @@ static int read_file(struct cli *cli, const char *path, char *text, size_t len, 
 	    read_name(w) != 0 || read_description(w) != 0 || timing_read(w) != 0 || read_tasks(w, cli->task) != 0 ||
 	    workflow_share_tasks(w, cli) != 0 || workflow_after(w) != 0)
 		return -1;
-	if (cli->command && cli->command->flags & COMMAND_RUNS_WORKFLOW)
-		habits_check_unscheduled(w);
-	workflow_detach_tasks(w, cli->command && cli->command->flags & COMMAND_RUNS_WORKFLOW);
-	parameters_check_size(w);
+	if (runs_once && trigger_supply(w, !cli->no_env) != 0)
+		return -1;
+	workflow_detach_tasks(w, runs_once);
+	if (!runs_once)
+		parameters_check_size(w);
 	assign_refusals(w, w->defaults);
 	return print_refusals(w) != 0 ? -1 : print_warnings(w);
 }

@@ -118,11 +118,11 @@ static uint8_t when_of(const struct dtss_task_spec *spec, size_t i)
 	return spec->after_when ? spec->after_when[i] : DTSS_AFTER_OK;
 }
 
-static int note_warning(void *ctx, size_t task, uint32_t reason, const char *message)
+static int note_mistake(void *ctx, size_t task, uint32_t reason, const char *message)
 {
 	struct workflow *w = ctx;
 
-	workflow_warn(w, workflow_place(w, task, "after"), reason, "%s", message);
+	workflow_refuse(w, workflow_place(w, task, "after"), reason, "%s", message);
 	workflow_assign_warnings(w, json_array_get(w->tasks, task));
 	return 0;
 }
@@ -149,7 +149,7 @@ static int check_graph(struct workflow *w, struct dtss_task_spec *specs, size_t 
 			if (when_of(&specs[i], k) == DTSS_AFTER_NOTOK)
 				make_else(json_array_get(w->tasks, i), &specs[i], k);
 	}
-	return dtss_graph_warn(specs, count, DTSS_GRAPH_ONE_GROUP, nodes, note_warning, w);
+	return dtss_graph_warn(specs, count, DTSS_GRAPH_ONE_GROUP, nodes, note_mistake, w);
 }
 
 int workflow_after(struct workflow *w)

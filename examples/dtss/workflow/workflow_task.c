@@ -385,9 +385,10 @@ static int make_final(struct workflow *w, const struct node *definition, const j
 	json_array_foreach (json_object_get(own, "after"), i, dependency)
 		conditional |= strncmp(json_string_value(dependency), "any:", strlen("any:")) != 0;
 	if (conditional && strcmp(json_string_value(json_object_get(task, "name")), "on_failure") != 0)
-		workflow_warn(
+		workflow_refuse(
 			w, definition, DTSS_WARNING_DOUBTFUL_DEPENDENCY,
-			"%s may not run, because it has its own start_deadline or a dependency without the prefix \"any:\"",
+			"%s may not run, because it has its own start_deadline or a dependency without the prefix \"any:\"; "
+			"remove the deadline, or add the prefix",
 			json_string_value(json_object_get(task, "name")));
 	return 0;
 }

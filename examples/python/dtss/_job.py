@@ -81,15 +81,14 @@ class Job(Generic[R]):
     If the job did not succeed and `dtss retry` has replaced it, the handle follows the new job; `id` stays the same.
     """
 
-    __slots__ = ("queue", "_id", "_raw", "_keyed", "_seen", "_shape", "_ref", "_debounced", "_unique", "_has_retried")
+    __slots__ = ("queue", "_id", "_raw", "_keyed", "_seen", "_shape", "_ref", "_unique", "_has_retried")
 
     def __init__(self, queue: Queue, id: Union[int, Callable[[], Optional[int]]], raw: bool = False,
-                 keyed: bool = False, shape: Optional[Shape] = None, debounced: bool = False,
-                 unique: bool = False) -> None:
+                 keyed: bool = False, shape: Optional[Shape] = None, unique: bool = False) -> None:
         """Use Task.submit() or Queue.job() instead. With tx=, `id` is a function that polls for the job's ID."""
         self.queue, self._id, self._raw, self._keyed, self._shape = queue, id, raw, keyed, shape
         self._ref = id.ref if isinstance(id, Row) else None
-        self._debounced, self._unique = debounced, unique
+        self._unique = unique
         self._seen: Tuple[int, int, object] = (0, 0, None)  # The ID, creation time and session of the last lookup.
         self._has_retried = False
 

@@ -88,12 +88,11 @@ class Task(Generic[P, R]):
     def _submit_call(self, call: Packed, tx: Any) -> Job[R]:
         tx = self.queue._transaction(tx)
         if tx is not None:
-            return Job(self.queue, self._insert(tx, call), self._raw, False, self.shape, bool(call.options.debounce),
+            return Job(self.queue, self._insert(tx, call), self._raw, False, self.shape,
                        call.options.unique and not call.options.after)
         self._warn_if_repeated(call)
         keyed = call.options.key is not None and not call.options.unique
         job: Job[R] = Job(self.queue, self._submit(self._spec(call))[0], self._raw, keyed, self.shape)
-        job._debounced = bool(call.options.debounce)
         return _unique.runnable(self, call, job) if call.options.unique else job
 
     def _spec(self, call: Packed) -> Any:
@@ -202,12 +201,12 @@ class Task(Generic[P, R]):
         return specs(self.name, self.queue.name, calls, group, self.queue.path is not None)
 
     def _insert(self, tx: Any, call: Packed, group: Optional[str] = None) -> Callable[[], Optional[int]]:
-        if any(getattr(job, "_debounced", False) for job in call.options.after):  # An outbox returns no warnings.
-            self._warn(call.options, "doubtful_dependency", f"{self.name} depends on a debounced job, which counts as "
-                       "cancelled once a newer one replaces it; remove debounce=, or let that job submit this one")
-        if any(getattr(job, "_unique", False) for job in call.options.after):
-            self._warn(call.options, "doubtful_dependency", f"{self.name} depends on a unique job, which may be "
-                       "running already and then misses the changes of this transaction; submit it with unique=False")
+        awaits_unique = any(getattr(job, "_unique", False) for job in call.options.after)
+        if awaits_unique and "doubtful_dependency" not in call.options.allow:
+            raise Refused(because(c.DTSS_E_INVALID, "doubtful_dependency"),
+                          f"{self.name} depends on a unique job, which may be running already and then misses the "
+                          "changes of this transaction; submit that job with unique=False (if this is intended, "
+                          'pass allow=["doubtful_dependency"])')
         made = self._row_spec(call, group, functools.partial(self.queue._ref_of, tx))
         return self.queue._insert(tx, made, lambda: self._submit(self._linked(made, call, group), is_committed=True))
 

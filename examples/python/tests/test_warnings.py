@@ -121,13 +121,20 @@ def test_the_stored_warnings_of_a_job(on_file):
     assert [len(each.warnings) for each in on_file.jobs()] == [1, 0, 1]
 
 
-def test_a_dependency_on_a_debounced_job(on_file):
+def test_a_dependency_on_a_debounced_job_causes_no_warning(on_file):
     task = on_file.task(name="task")(lambda value: None)
     with closing(sqlite3.connect("shop.db")) as db:
         for tx in None, db:
             first = task.options(debounce=60).submit(1, tx=tx)
-            with codes("doubtful_dependency"):
-                task.submit(task.submit(first, tx=tx), tx=tx)
-                task.options(allow=["doubtful_dependency"]).submit(first, tx=tx)
-            with refused("doubtful_dependency"):
+            with codes():
                 task.options(strict=True, after=[first]).submit(2, tx=tx)
+
+
+def test_a_dependency_on_a_unique_job_of_the_transaction_is_refused(on_file):
+    task = on_file.task(name="task")(lambda value: None)
+    with closing(sqlite3.connect("shop.db")) as db:
+        first = task.options(unique=True).submit(1, tx=db)
+        with pytest.raises(dtss.Refused, match="unique=False") as error:
+            task.submit(first, tx=db)
+        assert error.value.reason == "doubtful_dependency"
+        task.options(allow=["doubtful_dependency"]).submit(first, tx=db)

@@ -288,7 +288,7 @@ void dtss_graph_describe(const struct dtss_task_spec *specs, const struct dtss_g
 	}
 }
 
-/* ---- warnings ---- */
+/* ---- probable mistakes ---- */
 
 /*
  * A fork is a condition that some task has as unless, or a task that a dependent needs to fail. It has two adjacent bits in
@@ -321,16 +321,21 @@ static uint64_t graph_fork(struct graph_review *g, uint64_t key, int adds)
 	return i < g->fork_count ? UINT64_C(1) << 2 * i : 0;
 }
 
-/* The same text is another condition in another environment. */
+static uint64_t graph_hash(uint64_t seed, const char *text)
+{
+	return text != NULL ? hash_bytes(seed, 0, text, strlen(text)) : 0;
+}
+
+/* The same text is another condition in another environment, directory or image, or on other workers. */
 static uint64_t graph_condition(const struct dtss_task_spec *task)
 {
-	const char *text = spec_has_text(task->run_if) ? task->run_if : task->run_unless;
-	uint64_t key = hash_bytes(0, 0, text, strlen(text));
+	uint64_t key = graph_hash(0, spec_has_text(task->run_if) ? task->run_if : task->run_unless);
 
 	for (size_t i = 0; task->env != NULL && i < task->env_count && i < DTSS_ENV_MAX; i++)
-		key += task->env[i].value != NULL ? hash_bytes(1, 0, task->env[i].value, strlen(task->env[i].value)) :
-						    0;
-	return key;
+		key += graph_hash(1, task->env[i].value);
+	for (size_t i = 0; task->tags != NULL && i < task->tag_count && i < DTSS_TASK_TAGS_MAX; i++)
+		key += graph_hash(2, task->tags[i]);
+	return key + graph_hash(3, task->cwd) + graph_hash(4, task->image);
 }
 
 static int graph_is_contradictory(uint64_t needs)
@@ -416,6 +421,12 @@ static void graph_review_branches(struct graph_review *g)
 		node->needs |= way << !spec_has_text(g->task.run_if);
 }
 
+/* Returns 1 if a task runs only after the other one has failed. */
+static int graph_is_fallback(struct graph_review *g, uint64_t task, uint64_t other)
+{
+	return task >= DTSS_TASK_SIBLING && g->nodes[task - DTSS_TASK_SIBLING].needs & graph_fork(g, other, 0) << 1;
+}
+
 /* An else: dependency, or one on the upstream task, shows that only these failures are meant. */
 static void graph_review_failures(struct graph_review *g)
 {
@@ -425,6 +436,8 @@ static void graph_review_failures(struct graph_review *g)
 		const uint64_t id = g->task.after[i].task.v;
 
 		if (spec_when(&g->task, i) != DTSS_AFTER_NOTOK || id == first)
+			continue;
+		if (first != 0 && (graph_is_fallback(g, id, first) || graph_is_fallback(g, first, id)))
 			continue;
 		if (first != 0) {
 			graph_say(g, DTSS_WARNING_MISSED_FAILURE,

@@ -141,10 +141,3 @@ void debounce_release(struct dtss_sched *s, struct task *t)
 	}
 	limit_put(s, l);
 }
-
-int debounce_is_pending(const struct dtss_sched *s, uint64_t id)
-{
-	const struct task *t = id < s->meta.next_task ? task_any(s, id) : NULL;
-
-	return t && t->limits && t->limits->debounce;
-}

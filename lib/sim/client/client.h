@@ -377,7 +377,9 @@ int client_run_deliver(struct sim *s, uint32_t scheduler, const struct sim_call 
 #define SIM_RESULT_MAX 96
 int client_flows(const struct sim *s);                                 /* 1: this run uses control flow */
 const char *client_flow_warnings(const struct sim *s, uint64_t fence); /* the detail of that attempt, or NULL */
-void client_flow_spec(uint32_t number, struct dtss_task_spec *spec);   /* Adds the keys that the number selects. */
+/* Lifts the refusals of dependencies that are probably mistakes, which the workloads create on purpose. */
+void client_allow_any_graph(struct dtss_task_spec *spec);
+void client_flow_spec(uint32_t number, struct dtss_task_spec *spec); /* Adds the keys that the number selects. */
 int32_t client_flow_status(const struct sim *s, const struct dtss_task_spec *spec, uint64_t fence);
 int client_item_count(uint64_t fence); /* in the result of that attempt; -1: it is malformed */
 size_t client_items(uint64_t fence, char ret_text[SIM_RESULT_MAX]);

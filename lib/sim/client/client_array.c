@@ -207,6 +207,7 @@ int client_array_deliver(struct sim *s, uint32_t scheduler, const struct sim_cal
 	}
 	if (client_flows(s))
 		client_flow_spec((uint32_t)s->sched_cfg.seed + call->index, &spec);
+	client_allow_any_graph(&spec);
 	if (spec.strict && spec.after_when != &items) /* Like strict, the field needs release 5. */
 		spec.items = client_array_items(list, sizeof list);
 	if (client_limits(s))

@@ -4,7 +4,7 @@
 #include "sim/sim.h"
 
 /* A call, where it arrives: made into a request; and its answer, made into what goes back. */
-#define INVALID_KINDS 6
+#define INVALID_KINDS 7
 
 /* The bytes of an attempt's log: so a reader knows whether they are that attempt's. */
 static void deliver_log_bytes(uint8_t *bytes, size_t len, uint64_t fence, uint64_t offset)
@@ -44,6 +44,7 @@ static int deliver_submit(struct sim *s, uint32_t scheduler, struct sim_job *job
 static int deliver_invalid(struct sim *s, uint32_t scheduler, const struct sim_job *job, uint32_t kind,
 			   struct dtss_request *r)
 {
+	static const uint8_t both_fail[] = { DTSS_AFTER_NOTOK, DTSS_AFTER_NOTOK };
 	struct dtss_sched *sched = dtss_node_sched(s->schedulers[scheduler].node);
 	uint64_t before = sched ? dtss_sched_digest_all(sched) : 0;
 	struct client_spec made;
@@ -64,6 +65,13 @@ static int deliver_invalid(struct sim *s, uint32_t scheduler, const struct sim_j
 		made.spec.after_count = 1;
 		made.spec.debounce = NULL;
 		made.spec.debounce_ms = made.spec.debounce_max_ms = 0;
+	}
+	if (kind == 6) { /* The task would miss a failure of only one of its dependencies. */
+		made.after[0].task.v = 1;
+		made.after[1].task.v = 2;
+		made.spec.after_when = both_fail;
+		made.spec.after_count = 2;
+		made.spec.allow = 0;
 	}
 	r->type = DTSS_REQUEST_SUBMIT;
 	r->u.submit.specs = &made.spec;

@@ -8,6 +8,14 @@ int client_flows(const struct sim *s)
 	return client_uses(s, USE_VIEWS) && client_uses(s, USE_INVALID);
 }
 
+void client_allow_any_graph(struct dtss_task_spec *spec)
+{
+	if (spec->after_count > 0)
+		spec->allow |= DTSS_WARNING_BIT(DTSS_WARNING_NEVER_RUNS) |
+			       DTSS_WARNING_BIT(DTSS_WARNING_MISSED_FAILURE) |
+			       DTSS_WARNING_BIT(DTSS_WARNING_DOUBTFUL_DEPENDENCY);
+}
+
 void client_flow_spec(uint32_t number, struct dtss_task_spec *spec)
 {
 	static const char *const argv[] = { "work" };
@@ -21,10 +29,7 @@ void client_flow_spec(uint32_t number, struct dtss_task_spec *spec)
 			       DTSS_WARNING_BIT(DTSS_WARNING_PRIVATE_LIMIT) |
 			       DTSS_WARNING_BIT(DTSS_WARNING_LOWER_LIMIT);
 	if (spec->strict) /* The checker does not model a refused request. */
-		spec->allow |= DTSS_WARNING_BIT(DTSS_WARNING_NEVER_RUNS) |
-			       DTSS_WARNING_BIT(DTSS_WARNING_MISSED_FAILURE) |
-			       DTSS_WARNING_BIT(DTSS_WARNING_DOUBTFUL_DEPENDENCY) |
-			       DTSS_WARNING_BIT(DTSS_WARNING_OLD_DEFINITION);
+		spec->allow |= DTSS_WARNING_BIT(DTSS_WARNING_OLD_DEFINITION);
 	if (number % 8 < 3) /* The task asks to go on without its input. */
 		spec->allow |= DTSS_WARNING_BIT(DTSS_WARNING_GROUP_FAILED) | DTSS_WARNING_BIT(DTSS_WARNING_NO_RESULT) |
 			       DTSS_WARNING_BIT(DTSS_WARNING_CANCELLED_INDEX);

@@ -134,6 +134,8 @@ static void schedule_workflow(const struct sim *s, uint32_t kind, struct dtss_sc
 	}
 	if (client_flows(s))
 		schedule_flow(s, kind, def->task_count, w);
+	for (size_t i = 0; i < def->task_count; i++)
+		client_allow_any_graph(&w->tasks[i]);
 	def->task = w->tasks;
 	if (s->sched_cfg.seed % 4 == 1 && def->overlap != DTSS_OVERLAP_CANCEL)
 		def->max_active_runs = kind % 3;

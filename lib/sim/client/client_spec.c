@@ -192,6 +192,7 @@ void client_spec(const struct sim_job *job, enum client_variant variant, struct 
 		client_limit_spec(job->number, job->debounced, spec);
 	if (job->flow)
 		client_flow_spec(job->flow, spec);
+	client_allow_any_graph(spec);
 	if (job->awaited_ns)
 		spec_after_run(job->awaited_ns, spec);
 	if (job->limited && spec->strict) /* The tasks disagree about their limits on purpose. */

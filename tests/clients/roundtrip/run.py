@@ -24,6 +24,7 @@ UNFINISHED = ["blocked", "held", "delayed", "ready", "running"]  # An array is r
 INDEX_MAX = 12
 NOT_IN_SCHEDULES = {"key", "unique", "after", "after_when", "after_group", "on_failure", "after_run_same_time"}
 NOT_IN_WORKFLOWS = {"not_before", "debounce", "array"}
+CONDITIONS = {"run_if", "run_unless"}
 NOT_COMPARED_BY_KEY = {"strict", "allow", "headers", "one_output", *fields.CALLED}
 
 
@@ -141,8 +142,8 @@ class Run:
         if others and r.random() < 0.4:
             task["after"] = r.sample(list(others), r.randint(1, min(4, len(others))))
             task["after_when"] = r.choices(fields.SINGLE_WHENS, k=len(task["after"]))
-            if any("debounce" in others[id] for id in task["after"]):
-                task.pop("strict", None)  # That is a doubtful dependency.
+            while task["after_when"].count("notok") > 1:  # Such a task is refused, because it misses a single failure.
+                task["after_when"][task["after_when"].index("notok")] = "any"
         elif groups and "singleton" not in task and r.random() < 0.3:  # A task that waits could close a cycle.
             group = r.choice(groups)
         if "after_group" in writer.writes and r.random() < 0.3:
@@ -159,15 +160,24 @@ class Run:
         task = self.draw_task(writer.writes, writer.needs, self.r.choice(queues), partial(self.relate, writer))
         return task, set(task)
 
+    def add_siblings(self, task, earlier, is_last):
+        """Most graphs with random conditions would be refused, so only the last task may react to a failure."""
+        if is_last and self.r.random() < 0.5:
+            task["after"], task["after_when"] = [earlier[0]["name"]], [self.r.choice(["notok", "except", "else"])]
+            return
+        others = self.r.sample(earlier, self.r.randint(1, len(earlier)))
+        task["after"] = [other["name"] for other in others]
+        task["after_when"] = [self.r.choice(["ok", "any", "join"] + ["started"] * other.keys().isdisjoint(CONDITIONS))
+                              for other in others]
+
     def make_workflow(self, names):
         queue, tasks = self.r.choice(list(Deployment.QUEUES)), []
-        for at in range(self.r.randint(1, 4)):
+        count = self.r.randint(1, 4)
+        for at in range(count):
             task = self.draw_task(names - NOT_IN_WORKFLOWS, queue=queue)
             task["name"] = fields.unique(100)(self.r)
             if tasks and self.r.random() < 0.7:
-                task["after"] = [other["name"] for other in self.r.sample(tasks, self.r.randint(1, at))]
-                task["after_when"] = self.r.choices(fields.SINGLE_WHENS, k=len(task["after"]))
-                task.pop("strict", None)  # A random condition may be a doubtful dependency.
+                self.add_siblings(task, tasks, is_last=at == count - 1)
             tasks.append(canonical(task))
         # In a spread queue, each singleton would choose a cell of its own.
         return [without(task, {"singleton"}) if task.get("queue") == "spread" else task for task in tasks]

@@ -6,6 +6,7 @@
 #include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <unistd.h>
 #include "compat/release/http_replay.h"
 #include "support/cli.h"
 #include "support/outside.h"
@@ -51,9 +52,21 @@ static void replay_command(struct cluster *c, const json_t *line)
 	cli_free(&done);
 }
 
+/* changed.jsonl has today's outcome of the commands that the upgrade notes break on purpose. */
+static const json_t *expected_outcome(const json_t *changed, const json_t *line)
+{
+	for (size_t i = 0; i < json_array_size(changed); i++)
+		if (json_equal(json_object_get(json_array_get(changed, i), "command"),
+			       json_object_get(line, "command")))
+			return json_array_get(changed, i);
+	return line;
+}
+
 START_TEST(commands_have_the_same_output)
 {
 	json_t *lines = recorded_load(recorded_path("last"), "cli.jsonl"), *line;
+	const int has_changes = access(recorded_path("last/changed.jsonl"), F_OK) == 0;
+	json_t *changed = has_changes ? recorded_load(recorded_path("last"), "changed.jsonl") : NULL;
 	char command[512], path[4096];
 	struct cluster c;
 	size_t i;
@@ -72,8 +85,9 @@ START_TEST(commands_have_the_same_output)
 	(void)cluster_agent(&c, CLUSTER_SAME, "w", "--tags", "x,steps", "--slots", "2", "--path", path, NULL);
 	cluster_agent_online(&c, "w");
 	json_array_foreach (lines, i, line)
-		replay_command(&c, line);
+		replay_command(&c, expected_outcome(changed, line));
 	cluster_close(&c);
+	json_decref(changed);
 	json_decref(lines);
 }
 END_TEST

@@ -90,7 +90,7 @@ record_queued_jobs() {
 }
 
 record_outputs() {
-	rm -f "$last"/program*.txt
+	rm -f "$last"/program*.txt "$last/changed.jsonl"
 	for file in "$last"/program* "$to"/queued.py "$to"/queued.go "$to"/queued.cpp "$to"/scheduler.trace; do
 		output_of "$file" "$stage/include" >"$(expected_of "$file")" || fail "$file failed"
 	done

@@ -267,9 +267,9 @@ START_TEST(an_empty_entrypoint_is_stored_and_compared)
 }
 END_TEST
 
-START_TEST(too_little_memory_for_docker_gets_a_warning)
+START_TEST(too_little_memory_for_docker_is_refused)
 {
-	prints("dtss submit --image a --mem 5M 2>&1", "Docker's minimum");
+	prints("! dtss submit --image a --mem 5M 2>&1", "Docker's minimum");
 }
 END_TEST
 
@@ -342,7 +342,7 @@ Suite *suite_story_image_fields(void)
 	tcase_add_test(tc, run_needs_no_command);
 	tcase_add_test(tc, a_schedule_runs_an_image_and_can_be_edited);
 	tcase_add_test(tc, an_empty_entrypoint_is_stored_and_compared);
-	tcase_add_test(tc, too_little_memory_for_docker_gets_a_warning);
+	tcase_add_test(tc, too_little_memory_for_docker_is_refused);
 	tcase_add_test(tc, a_workflow_mixes_containers_and_host_tasks);
 	tcase_add_test(tc, mistakes_in_workflows_are_named);
 	suite_add_tcase(s, tc);

@@ -85,8 +85,8 @@ int after_run_check_submit(struct dtss_node *n, struct node_request *r, const st
 int after_run_check_schedule(struct dtss_node *n, struct node_request *r, const struct dtss_schedule *def,
 			     int is_preview);
 int after_run_check_manual(struct dtss_node *n, struct node_request *r, const struct plan *plan);
-/* Warns if a daily run that the schedule waits for has another date in the schedule's zone, at any season. */
-int after_run_warn_zones(struct dtss_node *n, struct dtss_time now, struct node_request *r,
-			 const struct node_schedule *one);
+/* Refuses a schedule if an awaited daily run has another date in its zone, at any season. Returns 1 if it has answered r. */
+int after_run_check_zones(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			  const struct node_schedule *one);
 
 #endif

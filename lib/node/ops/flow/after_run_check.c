@@ -200,21 +200,22 @@ static int awaited_changes_date(const struct timetable t, const struct dtss_zone
 	return 0;
 }
 
-int after_run_warn_zones(struct dtss_node *n, struct dtss_time now, struct node_request *r,
-			 const struct node_schedule *one)
+int after_run_check_zones(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			  const struct node_schedule *one)
 {
+	static const char expected[] = "a schedule whose runs have the same date in this schedule's time zone, because "
+				       "the task may otherwise accept the wrong day; give both schedules one zone";
+
 	for (size_t i = 0; i < plan_task_count(&one->plan.def); i++) {
 		const struct dtss_task_spec *spec = &one->plan.task[i];
 		const struct node_schedule *target =
 			spec->after_run != NULL ? after_run_target(n, r->principal, spec->after_run) : NULL;
 
 		if (target != NULL && !spec->after_run_same_time && !awaited_is(n, spec->after_run, &one->plan.def) &&
-		    !(spec->allow & DTSS_WARNING_BIT(DTSS_WARNING_DOUBTFUL_DEPENDENCY)) &&
-		    awaited_changes_date(schedule_timetable(target), schedule_timetable(one).zone, now.wall_ns))
-			return node_warn(n, r, NULL, i, DTSS_WARNING_DOUBTFUL_DEPENDENCY,
-					 "an awaited run can have another date in this schedule's time zone, so "
-					 "after_run may accept the wrong day, or find no run when the clocks "
-					 "change; give both schedules one zone, or allow doubtful_dependency");
+		    awaited_changes_date(schedule_timetable(target), schedule_timetable(one).zone, now.wall_ns) &&
+		    node_refuse_guess(n, r, spec, DTSS_WARNING_DOUBTFUL_DEPENDENCY,
+				      &(struct dtss_problem){ "after_run", expected, i }))
+			return 1;
 	}
 	return 0;
 }

@@ -107,8 +107,7 @@ static void fire_submit(struct dtss_node *n, struct dtss_time now, struct node_r
 	dtss_task_id fired;
 	int rc;
 
-	if (fire_check(n, r, one, &overridden) || node_admit_refuse_run(n, r, r->principal, def, 0) ||
-	    after_run_warn_zones(n, now, r, one))
+	if (fire_check(n, r, one, &overridden) || node_admit_refuse_run(n, r, r->principal, def, 0))
 		return;
 	one->admitted_ns = slot_ns;
 	rc = def->each == NULL ? schedule_submit(n, now, one, &run) : fire_each(n, now, one, &run);

@@ -273,6 +273,12 @@ static int schedule_drop_zeros(struct keep *k, struct dtss_schedule *def)
 	return 0;
 }
 
+/* Programs and deploys repeat their definitions, so tasks that are stored already are not refused as probable mistakes. */
+static int schedule_keeps_tasks(const struct node_schedule *old, const struct node_schedule *made)
+{
+	return old != NULL && workflow_version(old) == workflow_version(made);
+}
+
 static void schedule_put(struct dtss_node *n, struct dtss_time now, struct node_request *r, uint32_t what,
 			 const struct dtss_schedule *theirs)
 {
@@ -300,8 +306,7 @@ static void schedule_put(struct dtss_node *n, struct dtss_time now, struct node_
 	old = schedule_find_replaced(n, &def, &at);
 	if (schedule_refuse_put(n, r, what, &def, old) || schedule_refuse_caps(n, r, &def) ||
 	    schedule_refuse_without_runs(n, r, &def) || node_files_refuse(n, r, def.task, plan_task_count(&def)) ||
-	    after_run_check_schedule(n, r, &def, what == DTSS_SCHEDULE_CHECK) ||
-	    node_warn_graph(n, r, def.task, plan_task_count(&def), DTSS_GRAPH_ONE_GROUP))
+	    after_run_check_schedule(n, r, &def, what == DTSS_SCHEDULE_CHECK))
 		return;
 	if (what != DTSS_SCHEDULE_CHECK && node_admit_refuse_newer(n, now, r, def.task, plan_task_count(&def)))
 		return;
@@ -317,7 +322,9 @@ static void schedule_put(struct dtss_node *n, struct dtss_time now, struct node_
 						    "an expression with at least one run time in the future");
 			return;
 		}
-		if (schedule_refuse_gap(n, r, made, now.wall_ns)) {
+		if (schedule_refuse_gap(n, r, made, now.wall_ns) ||
+		    (!schedule_keeps_tasks(old, made) &&
+		     node_warn_graph(n, r, def.task, plan_task_count(&def), DTSS_GRAPH_ONE_GROUP))) {
 			schedule_free(n, made);
 			return;
 		}
@@ -325,7 +332,8 @@ static void schedule_put(struct dtss_node *n, struct dtss_time now, struct node_
 			schedule_preview(n, now, r, made);
 			return;
 		}
-		if (after_run_warn_zones(n, now, r, made)) {
+		if (!(schedule_keeps_tasks(old, made) && same_text(old->plan.def.zone, def.zone)) &&
+		    after_run_check_zones(n, now, r, made)) {
 			schedule_free(n, made);
 			return;
 		}

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 #include "node/ops/task/graph_warn.h"
+#include <stdio.h>
 #include <string.h>
 #include "codec/indices.h"
 #include "codec/spec_flow.h"
 #include "node/kernel/warn.h"
+#include "node/ops/task/results_check.h"
 
 #define GRAPH_WARN_RESULTS_MAX 10000 /* the most indices whose results an agent fetches */
 
@@ -22,8 +24,34 @@ static const struct dtss_task_spec *graph_warn_spec(const struct graph_warn *g, 
 static int graph_warn_add(void *ctx, size_t task, uint32_t reason, const char *message)
 {
 	const struct graph_warn *g = ctx;
+	char text[DTSS_WARNING_LEN_MAX + 64];
 
-	return node_warn(g->n, g->r, graph_warn_spec(g, task), task, reason, message);
+	(void)snprintf(text, sizeof text, "dependencies that work as intended, but %s", message);
+	return node_refuse_guess(g->n, g->r, graph_warn_spec(g, task), reason,
+				 &(struct dtss_problem){ "after", text, task });
+}
+
+/* A dependency that only the store has is checked when it has been read. Returns 1 if it has answered the request. */
+static int graph_refuse_duplicates(const struct graph_warn *g, size_t at)
+{
+	struct dtss_task_spec task;
+
+	if (graph_warn_spec(g, at)->after_count == 0 || size_import(&task, sizeof task, graph_warn_spec(g, at)) != 0 ||
+	    !results_are_all_listed(&task) || dtss_spec_check(&task, NULL) != 0)
+		return 0;
+	for (size_t i = 0; i < task.after_count; i++) {
+		const dtss_task_id id = task.after[i].task;
+		struct dtss_task_view view = { 0 };
+		const char *name = NULL;
+
+		if (spec_is_sibling(id.v, g->count))
+			name = graph_warn_spec(g, (size_t)(id.v - DTSS_TASK_SIBLING))->name;
+		else if (dtss_sched_task_get(g->n->sched, id, &view) == 0)
+			name = view.spec->name;
+		if (results_refuse_name(g->n, g->r, &task, at, name))
+			return 1;
+	}
+	return 0;
 }
 
 /* Returns 1 if the command reads upstream results, and a dependency in the request or in the engine has too many indices. */
@@ -70,6 +98,9 @@ int node_warn_graph(struct dtss_node *n, struct node_request *r, const struct dt
 		at++;
 	if (at == count || spec_resolve(&first, specs) != 0)
 		return 0;
+	for (size_t i = at; i < count && graph_warn_spec(&g, i)->size == specs->size; i++)
+		if (graph_refuse_duplicates(&g, i))
+			return 1;
 	for (; at < count && graph_warn_spec(&g, at)->size == specs->size; at++)
 		if (graph_warn_lacks_results(&g, at) &&
 		    graph_warn_add(&g, at, DTSS_WARNING_DOUBTFUL_DEPENDENCY,

@@ -71,46 +71,6 @@ static int submit_warn_limits(struct dtss_node *n, struct node_request *r, const
 	return 0;
 }
 
-/* A repeated request finds the task by its key, but creates that task's dependencies again if they have none. */
-static int submit_warn_unkeyed(struct dtss_node *n, struct node_request *r, const struct dtss_task_spec *specs,
-			       size_t count, const struct dtss_task_spec *spec, size_t i)
-{
-	if (spec->key == NULL || spec->flags & DTSS_SPEC_UNIQUE || spec->after_count == 0 ||
-	    dtss_spec_check(spec, NULL) != 0 || !submit_has_key(n->sched, spec))
-		return 0;
-	for (const struct dtss_after *a = spec->after; a < spec->after + spec->after_count; a++) {
-		const size_t at = (size_t)(a->task.v - DTSS_TASK_SIBLING);
-
-		if (spec_is_sibling(a->task.v, count) &&
-		    ((const struct dtss_task_spec *)(const void *)((const char *)specs + at * specs->size))->key ==
-			    NULL)
-			return node_warn(n, r, spec, i, DTSS_WARNING_UNKEYED_DEPENDENCY,
-					 "the task already exists, but its dependency has no key and runs again; "
-					 "give the dependency a key too");
-	}
-	return 0;
-}
-
-/* Programs may rely on a replacement to drop the whole chain, so the dependency cannot move to the replacement. */
-static int submit_warn_debounced(struct dtss_node *n, struct node_request *r, const struct dtss_task_spec *specs,
-				 size_t count, const struct dtss_task_spec *spec, size_t i)
-{
-	struct dtss_task_spec sibling;
-
-	for (size_t k = 0; spec->after != NULL && k < spec->after_count && spec->after_count <= DTSS_AFTER_MAX; k++) {
-		const uint64_t id = spec->after[k].task.v, at = (id - DTSS_TASK_SIBLING) * specs->size;
-
-		if (debounce_is_pending(n->sched, id) ||
-		    (spec_is_sibling(id, count) &&
-		     size_import(&sibling, sizeof sibling, (const char *)specs + at) == 0 && sibling.debounce != NULL))
-			return node_warn(
-				n, r, spec, i, DTSS_WARNING_DOUBTFUL_DEPENDENCY,
-				"the task depends on a debounced task, which counts as cancelled once a newer one "
-				"replaces it; remove the debounce key, or let that task submit this one");
-	}
-	return 0;
-}
-
 static int submit_warn_unique(struct dtss_node *n, struct node_request *r, const struct dtss_task_spec *spec, size_t i)
 {
 	char text[DTSS_NAME_LEN_MAX + 1];
@@ -121,9 +81,13 @@ static int submit_warn_unique(struct dtss_node *n, struct node_request *r, const
 	id = unique_choose_key(n->sched, spec, n->wall_ns, text);
 	if (id == 0)
 		return unique_ignores_dependencies(n->sched, spec) &&
-		       node_warn(n, r, spec, i, DTSS_WARNING_DOUBTFUL_DEPENDENCY,
-				 "the task with this unique key has other dependencies, and no second task is added; "
-				 "give the tasks a name or different keys");
+		       node_refuse_guess(
+			       n, r, spec, DTSS_WARNING_DOUBTFUL_DEPENDENCY,
+			       &(struct dtss_problem){ "after",
+						       "the dependencies of the task that has this unique key, "
+						       "because no second task is added; give the tasks a name "
+						       "or different keys",
+						       i });
 	(void)snprintf(text, sizeof text,
 		       "task %llu has the same unique key, but no worker can run it; cancel it if it is obsolete", id);
 	return node_warn(n, r, spec, i, DTSS_WARNING_NO_WORKER, text);
@@ -155,9 +119,7 @@ int node_submit_warn(struct dtss_node *n, struct node_request *r, const struct d
 		}
 		if (id == 0 && submit_warn_limits(n, r, &spec, i))
 			return 1;
-		if (submit_warn_unique(n, r, &spec, i) || submit_warn_forgotten(n, r, &spec, i) ||
-		    submit_warn_unkeyed(n, r, specs, count, &spec, i) ||
-		    submit_warn_debounced(n, r, specs, count, &spec, i))
+		if (submit_warn_unique(n, r, &spec, i) || submit_warn_forgotten(n, r, &spec, i))
 			return 1;
 		if (id == 0 || !(SUBMIT_UNSUCCESSFUL >> state & 1) || spec.allow_failure || spec.debounce != NULL)
 			continue;

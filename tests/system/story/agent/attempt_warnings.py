@@ -86,7 +86,6 @@ def files():
 
 def commands():
     s = Site()
-    named = {"after": [s.sh("echo 1 >$DTSS_RESULT", name="left")]}
     s.check(
         ("sleep 60 & tail -f /dev/null &", {}, "killed_processes", "before 2 of its", "--allow killed_processes"),
         ("(sleep 60; true) &", {}, "killed_processes"),
@@ -104,10 +103,6 @@ def commands():
         ("echo OWNER TO postgres", {"secrets": ["DB"]}, "masked_output", "value of DB"),
         ("echo postgres >&2", {"secrets": ["DB"]}),
         ("echo postgres", {"secrets": ["DB"], "one_output": True}),
-        ('cat "$DTSS_RESULTS"/*', named, "duplicate_results"),
-        ('cat "${DTSS_RESULTS}/"* | wc', named, "duplicate_results"),
-        ('cat "$DTSS_RESULTS"/[0-9]* "$DTSS_RESULTS"/*t', named),
-        ('cat "$DTSS_RESULTS"/*', {"after": [s.sh("echo 1 >$DTSS_RESULT")]}),
     )
     daemon = "setsid sh -c 'touch .up; exec tail -f /dev/null' & until [ -e .up ]; do sleep 0.01; done"
     for allow in [], ["killed_processes"]:

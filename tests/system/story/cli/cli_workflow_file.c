@@ -112,12 +112,11 @@ static const struct {
 	{ "set: {c: 1}\ntasks:\n  a: {run: x, rate: {\"api-${{ c }}\": 1/s}}\n", 1,
 	  "write rate: \"api-${{ c }}=1/s\"" },
 	{ "set: {c: 1}\ntasks:\n  a: {run: x, rate: \"api-${{ c }}=1/s\"}\n", 0, NULL },
-	{ "set: {c: 1}\ntasks:\n  a: {run: x, rate: {api-$c: 1/s}}\n", 0, "$c stays literal in \"api-$c\"" },
+	{ "set: {c: 1}\ntasks:\n  a: {run: x, rate: {api-$c: 1/s}}\n", 1, "$c stays literal in \"api-$c\"" },
 	{ "set: {HOME: /x}\ntasks:\n  a: rm -r $HOME/out\n", 1, "w:3: parameter HOME is not an environment variable" },
 	{ "set: {my-day: 1}\ntasks:\n  a: rm -r out/$my-day\n", 1, "parameter my-day is not an environment variable" },
-	{ "set: {day: 1}\ntasks:\n  a: [x, --day=$day]\n", 0, "w:3: warning: $day stays literal" },
-	{ "set: {day: 1}\nqueue: $day\nenv:\n  A: /${day}.csv\ntasks: {a: x}\n", 0,
-	  "w:2: warning: $day stays literal" },
+	{ "set: {day: 1}\ntasks:\n  a: [x, --day=$day]\n", 1, "w:3: $day stays literal" },
+	{ "set: {day: 1}\nqueue: $day\nenv:\n  A: /${day}.csv\ntasks: {a: x}\n", 1, "w:2: $day stays literal" },
 	{ "tasks:\n  a: \"x\\ny\"\n  b: \"x\\ny\"\n", 0, "w:2: warning: a script with several lines continues" },
 	{ "tasks:\n  a: \"# note\\nx &&\\n y \\\\\\n z\\n\"\n  b: \"set -x -o errexit\\ny\"\n", 0, NULL },
 	{ "tasks:\n  a: >\n    #!/bin/bash\n    x\n", 1, "commands on the following lines" },
@@ -183,10 +182,10 @@ START_TEST(a_dry_run_prints_the_tasks_and_submits_nothing)
 {
 	cluster_open_with_agent(&c);
 	with_file("set: {day: }\ncwd: /\nshell: bash -e\ntasks:\n  a: ls \"$day\"\n"
-		  "  b: {run: [x, $day], after: [a, notok:a], env: {A: \"\\e\"}}\nfinally: y\n",
+		  "  b: {run: [x, $day], after: [a, any:a], env: {A: \"\\e\"}}\nfinally: y\n",
 		  "DTSS_URL=invalid dtss submit --dry-run -f w --set 'day=1 May' | grep -v -e directory: -e umask:");
 	expect("a\n  command: bash -e -c 'ls \"$day\"'\n  env: day='1 May'\n  cwd: /\n"
-	       "b\n  command: x '1 May'\n  env: day='1 May'\n  env: A=$'\\033'\n  cwd: /\n  after: a\n  after: notok:a\n"
+	       "b\n  command: x '1 May'\n  env: day='1 May'\n  env: A=$'\\033'\n  cwd: /\n  after: a\n  after: any:a\n"
 	       "finally\n  command: bash -e -c y\n  env: day='1 May'\n  cwd: /\n  after: all other tasks\n");
 	with_file("echo a\n", "{ dtss submit --dry-run echo b; dtss submit --dry-run --lines w; "
 			      "echo '{\"argv\":[\"c\"]}' | dtss submit --dry-run -f -; } | grep command:; "

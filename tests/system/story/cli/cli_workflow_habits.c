@@ -38,22 +38,22 @@ START_TEST(an_empty_array_member_in_json_means_no_array)
 }
 END_TEST
 
-START_TEST(syntax_of_other_tools_causes_a_warning)
+START_TEST(syntax_of_other_tools_is_refused)
 {
-	reports(PREVIEW("echo {{ ds }}"), 0, "w.yaml:3: warning: {{ ds }} stays literal");
-	reports(PREVIEW("echo {{macros.ds_add(ds, 7)}}"), 0, "{{ macros.ds_add }} stays literal");
-	reports(PREVIEW("echo {{ params.day | upper }}"), 0, "read the environment variable $day");
-	reports(PREVIEW("{run: x, env: {D: '{{ day }}'}}"), 0, "write ${{ day }}");
-	reports(PREVIEW("[x, --at=$DTSS_TASK]"), 0, "$DTSS_TASK stays literal");
-	reports(PREVIEW("{run: x, cwd: $HOME/x}"), 0, "$HOME stays literal");
+	reports(PREVIEW("echo {{ ds }}"), 1, "w.yaml:3: {{ ds }} stays literal");
+	reports(PREVIEW("echo {{macros.ds_add(ds, 7)}}"), 1, "{{ macros.ds_add }} stays literal");
+	reports(PREVIEW("echo {{ params.day | upper }}"), 1, "read the environment variable $day");
+	reports(PREVIEW("{run: x, env: {D: '{{ day }}'}}"), 1, "write ${{ day }}");
+	reports(PREVIEW("[x, --at=$DTSS_TASK]"), 1, "$DTSS_TASK stays literal");
+	reports(PREVIEW("{run: x, cwd: $HOME/x}"), 1, "$HOME stays literal");
 	reports(PREVIEW("{run: x, cwd: ~/x}"), 1, "~ is not expanded");
-	reports(PREVIEW("{run: x, array: 3}"), 0, "write 1-3 for that many tasks");
+	reports(PREVIEW("{run: x, array: 3}"), 1, "write 1-3 for that many tasks");
 	reports(PREVIEW("{run: x, env: {A: [1, 2]}}"), 1, "env: expected one value for A");
 	reports(PREVIEW("x\nmax_active: 2"), 1, "a: max_active limits the indices of one array");
 }
 END_TEST
 
-START_TEST(similar_text_causes_no_warning)
+START_TEST(similar_text_is_accepted)
 {
 	reports(PREVIEW("docker ps --format '{{.ID}} {{json .Names}} {{range .X}}{{end}}'"), 0, "");
 	reports(PREVIEW("{shell: python3, run: 'print(f\"{{x}}\")'}"), 0, "");
@@ -65,7 +65,7 @@ END_TEST
 
 START_TEST(a_direct_run_can_be_given_a_scheduled_time)
 {
-	reports(PREVIEW("{run: 'echo ${DTSS_SLOT%T*} $A $B >out', env: {A: file, B: file}}"), 0,
+	reports(PREVIEW("{run: 'echo ${DTSS_SLOT%T*} $A $B >out', env: {A: file, B: file}}"), 1,
 		"add --env DTSS_SLOT=");
 	reports("dtss graph w.yaml && dtss schedule add " NEVER " -f w.yaml", 0, "");
 	reports("dtss submit --dry-run -f w.yaml --env DTSS_SLOT=x | grep -q DTSS_SLOT=x", 0, "");
@@ -99,8 +99,8 @@ Suite *suite_story_cli_workflow_habits(void)
 	tcase_add_checked_fixture(tcase, cli_setup, cli_teardown);
 	tcase_add_test(tcase, an_array_without_indices_is_rejected);
 	tcase_add_test(tcase, an_empty_array_member_in_json_means_no_array);
-	tcase_add_test(tcase, syntax_of_other_tools_causes_a_warning);
-	tcase_add_test(tcase, similar_text_causes_no_warning);
+	tcase_add_test(tcase, syntax_of_other_tools_is_refused);
+	tcase_add_test(tcase, similar_text_is_accepted);
 	tcase_add_test(tcase, a_direct_run_can_be_given_a_scheduled_time);
 	tcase_add_test(tcase, a_new_file_keeps_the_parameters_of_a_schedule);
 	suite_add_tcase(suite, tcase);

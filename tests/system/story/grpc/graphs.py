@@ -5,7 +5,6 @@ import ctypes
 import json
 import os
 import sys
-import warnings
 from contextlib import closing
 from pathlib import Path
 
@@ -29,13 +28,12 @@ INVALID = [
     ({"a": ARRAY, "b": {"after": ["each:a"]}}, "b", "each: only in an array"),
     ({"a": {}, "b": {**ARRAY, "run_if": "x"}}, "b", "no condition on an array"),
 ]
-# Files have always rejected these. A scheduler of release 0.4 runs them, so the other interfaces accept them.
+# These can run, but are probably mistakes.
 DOUBTFUL = [
     ({"a": ARRAY, "b": {"after": ["items:a"]}}, "b", "no array as the source of items, found a"),
     ({"a": {"run_if": "x"}, "b": {"after": ["started:a"]}}, "b", "started: only on a task without a condition"),
     ({"a": {}, "b": {"after": ["except:a"]}, "c": {"after": ["join:b"]}}, "b", "no except: in a branch"),
 ]
-warned = []  # the codes in the latest response
 
 
 # Each interface returns its error message, or None. It checks that the message locates the task at that position.
@@ -60,7 +58,6 @@ def post(server, path, body, place):
         same(status, 400)
         has(response["field"], place)
         return response["error"]
-    warned.extend(each["code"] for part in (response, *response.get("tasks", ())) for each in part.get("warnings", ()))
 
 
 def tasks(server, graph, group, at):
@@ -77,8 +74,7 @@ def schedule(server, graph, group, at):
 
 def rpc(server, graph, group, at):
     try:
-        tasks = server.stub().Submit(tasks=as_json(graph, group)).tasks
-        warned.extend(each.code for task in tasks for each in task.warnings)
+        server.stub().Submit(tasks=as_json(graph, group))
     except grpc.RpcError as error:
         same(error.code().name, "INVALID_ARGUMENT")
         has(error.details(), f"tasks[{at}].")
@@ -100,10 +96,8 @@ def link(server, graph, group, at):
         for member in task.keys() & {"name", "array", "run_if", "after_group"}:
             setattr(spec, member, task[member].encode())
     try:
-        with closing(dtss.open(server.link)) as queue, warnings.catch_warnings(record=True) as caught:
-            warnings.simplefilter("always")
+        with closing(dtss.open(server.link)) as queue:
             queue._hub.submit(specs, len(specs))
-        warned.extend(each.message.code for each in caught if each.category is dtss.DtssWarning)
     except dtss.Error as error:
         return str(error)
 
@@ -114,8 +108,7 @@ def every_interface_applies_the_same_rules():
         for interface in file, tasks, run, schedule, rpc, link:
             error = interface(server, graph, f"{interface.__name__}{number}", list(graph).index(culprit))
             if number >= len(INVALID) and interface is not file:
-                same((interface.__name__, error, warned), (interface.__name__, None, ["doubtful_dependency"]))
-                warned.clear()
+                has(error or f"{interface.__name__} accepted it", text, "allow doubtful_dependency")
             else:  # The problem of a schedule has a static text.
                 has(error or f"{interface.__name__} accepted it",
                     "expected " + (text.partition(", found")[0] if interface is schedule else text))

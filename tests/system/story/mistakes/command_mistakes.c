@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Warnings about mistakes in commands, and their absence. The scenarios are in scenarios.py. */
+/* Warnings and refusals for mistakes in commands, and their absence. The scenarios are in scenarios.py. */
 #include <stdio.h>
 #include "support/outside.h"
 

@@ -15,7 +15,7 @@ SCRIPT = """#!/bin/sh
 #SBATCH --output=log
 """
 
-# The arguments of dtss submit --dry-run, and the end of the warning.
+# The arguments of dtss submit --dry-run, and the correction in the refusal.
 MISTAKES = {
     "'a && b'": "dtss submit ... -- sh -c 'a && b'",
     "--queue q 'sleep 5'": "dtss submit ... -- sh -c 'sleep 5'",
@@ -52,18 +52,19 @@ def a_mistaken_command_is_corrected():
     server = connect(Scheduler())
     write_files()
     for arguments, meant in MISTAKES.items():
-        has(err(f"dtss submit --dry-run {arguments}"), "dtss: warning: ", f"; you probably meant: {meant}\n")
+        has(err(f"dtss submit --dry-run {arguments}", 1), f"; you probably meant: {meant} (if")
     cleanup.write("output.sh", "#SBATCH --output=log\n")
     for arguments in "./job.sh", "--timeout 1h --cpus 1 --gpus 1 bash job.sh", "--strict sh output.sh":
-        has(err(f"dtss submit --dry-run {arguments}"), "warning: the script's #SBATCH", "lib/dtss/slurm", "dtss-slurm(1)")
+        has(err(f"dtss submit --dry-run {arguments}", 1), "#SBATCH lines", "lib/dtss/slurm", "dtss-slurm(1)")
     for arguments in CORRECT:
         same((arguments, err(f"dtss submit --dry-run {arguments}")), (arguments, ""))
-    has(err("dtss submit --hold 'a && b'"), "meant: dtss submit ... -- sh -c 'a && b'\n")
-    has(err("dtss submit flow.yaml"), "meant: dtss submit -f flow.yaml\n")
-    has(err("dtss schedule add --every 1h flow.yaml"), "meant: dtss schedule add ... -f flow.yaml\n")
-    has(err("dtss schedule edit flow.yaml -- 'a | b'"), "meant: dtss schedule edit ... -- bash -eo pipefail -c 'a | b'\n")
+    has(err("dtss submit --hold 'a && b'", 1), "meant: dtss submit ... -- sh -c 'a && b' (if")
+    has(err("dtss submit flow.yaml", 1), "meant: dtss submit -f flow.yaml (if")
+    has(err("dtss schedule add --every 1h flow.yaml", 1), "meant: dtss schedule add ... -f flow.yaml (if")
+    err("dtss schedule add s --every 1h -- true")
+    has(err("dtss schedule edit s -- 'a | b'", 1), "meant: dtss schedule edit ... -- bash -eo pipefail -c 'a | b' (if")
     server.agent("w")
-    has(err("dtss run echo hi --queue video"), "meant: dtss run --queue video -- echo hi\n")
+    has(err("dtss run echo hi --queue video", 125), "meant: dtss run --queue video -- echo hi (if")
     has(cleanup.shell("while read h; do dtss run echo $h; done <hosts", "a\n").stderr, "meant: dtss run -n")
     for script, out in (("while read h; do dtss run -n echo $h; done <hosts", "a\nb\n"),
                         ("dtss run cat <hosts", "a\nb\n"),
@@ -82,9 +83,7 @@ def strict_refuses_and_allow_silences():
     write_files()
     server.dtss("queue", "set", "default", "--default-timeout", "1h")
     cleanup.write("tab", "@yearly sudo true\n")
-    cases = [("shell_syntax", "submit OPTION 'a && b'"), ("small_memory", "submit OPTION --mem 100 true"),
-             ("literal_value", "submit OPTION --at '2020-01-01 03:00' true"),
-             ("no_worker", "submit OPTION --tag absent true"),
+    cases = [("no_worker", "submit OPTION --tag absent true"),
              ("no_worker", "submit OPTION --tag absent --lines hosts"),
              ("queue_default", "submit OPTION --timeout 0 true"), ("ignored_input", "submit OPTION true <hosts"),
              ("no_worker", "schedule add a OPTION --every 1h --tag absent -- true"),
@@ -130,11 +129,6 @@ def the_key_of_a_failed_task_warns_also_after_a_restart():
     server.submit(key="http", hold=True)
     server.dtss("cancel", "7")
     same(server.call("/tasks", {"argv": ["true"], "key": "http", "hold": True})["warnings"][0]["code"], "key_failed")
-    for build, codes in ({"key": "build"}, []), ({}, ["unkeyed_dependency"]):
-        tasks = [{"argv": ["true"], "name": "build", **build},
-                 {"argv": ["true"], "key": f"deploy{len(codes)}", "after": ["build"]}]
-        same(["warnings" in each for each in server.call("/tasks", tasks)["tasks"]], [False, False])
-        same([each["code"] for each in server.call("/tasks", tasks)["tasks"][1].get("warnings", [])], codes)
 
 
 def expired_keys_warn():
@@ -183,13 +177,12 @@ def a_stray_word_does_not_silently_become_the_command() -> None:
     before = server.dtss("schedule", "ls")
     for command in ("schedule edit db --timeout 2 h", "schedule edit db --timeout 2 h -- true",
                     "schedule add j --every 1 day -- true", "submit --mem 8000000 K true", "submit --in 5 min true"):
-        has(err(f"dtss {command}".replace(" --", " --strict --", 1), 1), "write the unit without a space")
+        has(err(f"dtss {command}", 1), "write the unit without a space")
     same((server.dtss("schedule", "ls"), server.dtss("ls")), (before, ""))
-    has(err("dtss submit --in 5 min true"), "warning: ", "write the unit without a space")
-    has(err("dtss schedule edit sync db --timeout 1h"), "warning: ", "the old command: true")
+    has(err("dtss schedule edit sync db --timeout 1h", 1), "the old command: true")
     for options in ("--tag a b --", "--timeout 1h 30m", "--env A=1 B=2"):
-        has(err(f"dtss submit --dry-run {options} true"), "is run as the program")
-    has(err("dtss schedule edit db date"), "warning: ", "the old command: touch backup")
+        has(err(f"dtss submit --dry-run {options} true", 1), "is run as the program")
+    has(err("dtss schedule edit db date", 1), "the old command: touch backup")
     same(err("dtss schedule edit db -- sync; dtss submit --dry-run --timeout 2 -- h"), "")
 
 
@@ -208,7 +201,7 @@ def each_refuses_foreign_placeholders() -> None:
     for word in ("{1}.bak", "out_{1}", "{2}", "{%}", "{1/.}", "{..}", "{#}", "{//}"):
         has(err(f"{each} cp {{}} '{word}'", 1), "only the placeholders")
     same(err(each + r" echo {} {.} '${1}' 'HEAD@{1}' '[0-9]{1}' 'a{2}' '\d{1}' '{0} {1}' '{'"), "")
-    same(err(each + " " + err(each + " 'echo {} | cat'").split("as in: ")[1]), "")
+    same(err(each + " " + err(each + " 'echo {} | cat'", 1).split("as in: ")[1].split(" (if")[0]), "")
 
 
 def a_failed_notification_is_reported() -> None:

@@ -6,10 +6,14 @@
 Suite *suite_story_flow_warnings(void);
 
 static const char *const scenarios[] = {
-	"graphs_warn_on_every_interface",        "files_warn_with_codes",
-	"ordinary_control_flow_causes_no_warning",   "apply_and_rerun_warn",
-	"ported_pipelines_cause_no_warning",     "documented_workflows_cause_no_warning",
-	"backfills_follow_the_history",          "retry_and_mark_warn_about_old_data",
+	"graphs_are_refused_on_every_interface",
+	"files_warn_with_codes",
+	"ordinary_control_flow_causes_no_warning",
+	"apply_and_rerun_warn",
+	"ported_pipelines_cause_no_warning",
+	"documented_workflows_cause_no_warning",
+	"backfills_follow_the_history",
+	"retry_and_mark_warn_about_old_data",
 };
 
 /* S66 */

@@ -61,6 +61,9 @@ GRAPHS = [
     ({**CHAIN, "c": {"after": ["a", "notok:b"]}}, None, ""),
     ({**CHAIN, "c": {"after": ["notok:b"]}, "d": {"after": ["notok:a"]}}, None, ""),
     ({"a": {}, "b": {}, "c": {"after": ["else:a", "else:b"]}}, None, ""),
+    ({"a": {}, "b": {"after": ["notok:a"]}, "c": {"after": ["notok:a", "notok:b"]}}, None, ""),
+    ({"a": {**IF, "tags": ["x"]}, "b": {**UNLESS, "tags": ["y"]}, "c": {"after": ["a", "b"]}}, None, ""),
+    ({"a": {**IF, "cwd": "/x"}, "b": {**UNLESS, "cwd": "/y"}, "c": {"after": ["a", "b"]}}, None, ""),
 ]
 # A file rejects these, or corrects them.
 NOT_IN_FILES = [
@@ -81,7 +84,7 @@ def as_file(graph):
                       for name, task in graph.items()}}
 
 
-def graphs_warn_on_every_interface():
+def graphs_are_refused_on_every_interface():
     server = Scheduler("memory")
     for number, (graph, code, text) in enumerate(GRAPHS + [(g, "doubtful_dependency", t) for g, t in NOT_IN_FILES]):
         def requests(group, **more):
@@ -89,36 +92,40 @@ def graphs_warn_on_every_interface():
             yield "/runs", {"workflow": "w", "tasks": as_json(graph, labels={"group": f"{group}{number}"}, **more)}
             yield "/schedules", {"name": f"{group}{number}", "cron": "0 0 29 2 *", "tasks": as_json(graph, **more)}
 
-        for path, body in requests("plain"):
-            response = server.call(path, body)
-            same((graph, codes(response)), (graph, [code] * bool(code)))
-            has(json.dumps(response), text)
-        for path, body in requests("strict", strict=True) if code else ():
+        for path, body in requests("refused") if code else ():
             status, response = server.probe(path, body)
-            same((status, response["reason"]), (400, code))
-        for path, body in requests("allowed", strict=True, allow=[code]) if code else ():
+            same((graph, status, response.get("reason")), (graph, 400, code))
+            has(response["error"], text, f"allow {code}")
+        for path, body in requests("accepted", strict=True, allow=[code] if code else []):
             same(codes(server.call(path, body)), [])
-        prints_once(offline("submit", "--dry-run", "-f", write(as_json(graph))), text)
+        prints_once(offline("submit", "--dry-run", "-f", write(as_json(graph)), status=int(bool(code))), text)
         if number < len(GRAPHS):
-            prints_once(dtss(server, "submit", "-f", write(as_file(graph)))[1], text)
+            file = write({**as_file(graph), "allow": ["no_worker"]})
+            prints_once(dtss(server, "submit", "-f", file, status=int(bool(code)))[1], text)
 
     prints_once(dtss(server, "submit", "-f", write(as_file(NOT_IN_FILES[-1][0])))[1], "")
     prints_once(dtss(server, "submit", "-f", write({**as_file(GRAPHS[3][0]), "on_failure": "x"}))[1], "")
+    final = {"tasks": {"a": "x"}, "finally": {"run": "x", "after": "a"}}
+    prints_once(dtss(server, "submit", "-f", write(final), status=1)[1], "finally may not run")
     graph, code, text = GRAPHS[0]
-    has(offline("graph", write(as_file(graph))), "w.json:13: warning: " + text)
+    has(offline("graph", write(as_file(graph)), status=1), "w.json:13: " + text)
     for tasks in as_json(graph), as_file(graph):
         for options in [], ["--dry-run"]:
-            has(server.dtss("submit", "-f", write(tasks), "--strict", *options, status=1), text)
-            prints_once(dtss(server, "submit", "-f", "w.json", "--strict", "--allow", code, *options)[1], "")
+            has(server.dtss("submit", "-f", write(tasks), *options, status=1), text)
+            prints_once(dtss(server, "submit", "-f", "w.json", "--allow", code, *options)[1], "")
     for options in [], ["--dry-run"]:
-        prints_once(dtss(server, "submit", *options, "--after", "notok:1", "--after", "notok:2", "true")[1],
+        prints_once(dtss(server, "submit", *options, "--after", "notok:1", "--after", "notok:2", "true", status=1)[1],
                     "the task runs only if both 1 and 2 fail")
 
     reads = ["sh", "-c", 'cat "$DTSS_RESULTS"/a/*']
-    for indices, argv, found in ("1-10001", reads, 1), ("1-10000", reads, 0), ("1-10001", ["x"], 0):
-        response = server.call("/tasks", as_json({"a": {"array": indices}, "b": {"argv": argv, "after": ["a"]}}))
-        later = server.call("/tasks", {"argv": argv, "after": [response["tasks"][0]["id"]]})
-        same([codes(response), codes(later)], [["doubtful_dependency"] * found] * 2)
+    for indices, argv, is_refused in ("1-10001", reads, True), ("1-10000", reads, False), ("1-10001", ["x"], False):
+        together = as_json({"a": {"array": indices}, "b": {"argv": argv, "after": ["a"]}})
+        for body in together, {"argv": argv, "after": [server.submit(array=indices)]}:
+            same(server.probe("/tasks", body)[1].get("reason") == "doubtful_dependency", is_refused)
+
+    unique = {"argv": ["x"], "key": "u", "unique": True}
+    server.submit(**unique, after=[1])
+    same(server.probe("/tasks", {**unique, "after": [2]})[1]["reason"], "doubtful_dependency")
 
 
 # ---- files ----
@@ -144,8 +151,8 @@ def files_warn_with_codes():
         has(script + check({"tasks": {"a": script}}), "w.json:3: warning: a pipe or a list")
     for script in SEVERAL:
         has(script + check({"tasks": {"a": script}}), "w.json:3: warning: a script with several lines")
-    has(check({"tasks": {"a": "echo {{item}}"}}), "read $DTSS_ITEM")
-    has(check({"tasks": {"a": "ls 'logs/{{ds}}'"}}), "{{ ds }} stays literal")
+    has(check({"tasks": {"a": "echo {{item}}"}}, status=1), "read $DTSS_ITEM")
+    has(check({"tasks": {"a": "ls 'logs/{{ds}}'"}}, status=1), "{{ ds }} stays literal")
     has(check({"expect": "26h", "tasks": {"a": "x"}}, status=1), '"expect"; move it under the top-level "schedule:"')
     for script in CHECKING:
         same((script, check({"tasks": {"a": script}})), (script, ""))
@@ -158,9 +165,12 @@ def files_warn_with_codes():
             workflow = {"set": {"db": "dev"}, **top, "tasks": {"ok": "x", "a": {**task, **own}}}
             return check(workflow, "--set", "db=prod", *options, status=status)
 
-        prints_once(variant({}, {}), "warning: ")
-        prints_once(variant({"strict": True}, {}, status=1), f"allow {code}")
-        prints_once(variant({}, {"strict": True}, status=1), f"allow {code}")
+        if code == "unchecked_command":
+            prints_once(variant({}, {}), "warning: ")
+            prints_once(variant({"strict": True}, {}, status=1), f"allow {code}")
+            prints_once(variant({}, {"strict": True}, status=1), f"allow {code}")
+        else:
+            prints_once(variant({}, {}, status=1), f"allow: [{code}]")
         same(variant({"allow": [code]}, {}, "--strict") + variant({"strict": True}, {"allow": [code]}), "")
     has(check({"tasks": {"a": "a | b", "b": {"run": "a | b", "strict": True}}}, status=1), "w.json:5: a pipe")
     same(check({"set": {"db": "dev"}, "tasks": {"a": hidden}}), "")
@@ -220,9 +230,8 @@ def apply_and_rerun_warn():
     same(apply("--set", "db=prod") + apply("--set", "db=dev") + apply(), "")
 
     doubtful = as_file(GRAPHS[0][0])
-    has(apply("w.json", "--strict", name="other", status=1, **doubtful), "can never run")
+    has(apply("w.json", name="other", status=1, **doubtful), "can never run")
     same(len(server.call("/schedules")["schedules"]), 1)
-    prints_once(apply(name="other", **doubtful), "warning: c can never run")
 
     group = server.dtss("schedule", "fire", "w").strip()
     server.dtss("wait", group)
@@ -278,8 +287,8 @@ def backfills_follow_the_history():
     total = {"tasks": {"sum": {"run": "true", "after_run": {"schedule": "t", "offset": "-1d"}}}}
     server.dtss("schedule", "add", "t", "--cron", "0 2 * * *", "--overlap", "allow", "-f", write(total))
     same(backfill("t", 2, 3)[1] + backfill("t", 3, 4)[1], "")
-    has(backfill("t", 5, 7, "--strict", status=1)[1], "missing run of 2020-01-04")
-    prints_once(backfill("t", 5, 7)[1], "warning: sum does not wait for the missing run of 2020-01-04")
+    prints_once(backfill("t", 5, 7, status=1)[1], "sum would not wait for the missing run of 2020-01-04")
+    same(backfill("t", 5, 7, "--allow", "doubtful_dependency")[1], "")
     same(backfill("t", 4, 5)[1] + backfill("t", 1, 2)[1], "")
 
 

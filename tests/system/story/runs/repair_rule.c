@@ -34,7 +34,7 @@ static const char *const scenarios[] = {
 	"a_retry_or_mark_does_not_read_a_run_that_has_failed_since",
 	"a_rerun_waits_for_the_holder_of_its_unique_key",
 	"waiting_for_a_stale_run_fails",
-	"a_wait_across_midnight_gets_a_warning",
+	"a_wait_across_midnight_is_refused",
 	"one_rerun_repairs_a_chain_in_order",
 	"a_repair_includes_a_retried_run_upstream",
 	"a_chain_follows_a_repair_that_has_not_finished",

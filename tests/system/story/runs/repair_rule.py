@@ -514,12 +514,13 @@ def waiting_for_a_stale_run_fails() -> None:
     same(Path("output").read_text(), "new")
 
 
-def a_wait_across_midnight_gets_a_warning() -> None:
+def a_wait_across_midnight_is_refused() -> None:
     site = Site()
-    for cron, warns in ("30 22 * * *", True), ("30 21 * * *", False), ("30 * * * *", False):
+    for number, (cron, is_refused) in enumerate([("30 22 * * *", True), ("30 21 * * *", False), ("30 * * * *", False)]):
         site.deploy({"t": "true"}, cron=cron)
-        site.deploy({"w": {"after_run": "etl", "give_up": "1s"}}, "report", tz="Europe/Berlin")
-        same("another date" in site.spawn("schedule", "fire", "report").finish(0)[1], warns)
+        report = {"name": f"r{number}", "cron": "0 3 * * *", "tz": "Europe/Berlin",
+                  "tasks": [{"name": "w", "argv": ["true"], "after_run": "etl"}]}
+        same("give both schedules one zone" in site.probe("/schedules", report)[1].get("error", ""), is_refused)
 
 
 def three_levels():

@@ -39,7 +39,7 @@ def a_schedule_with_an_unchecked_pipe_warns():
                     "edit a -- sh -ec 'ls; ls'", f"edit a -- bash -eo pipefail -c {script}"):
         same((command, err(f"dtss schedule {command}")), (command, ""))
     err("dtss wait $(dtss schedule fire a)", 1)
-    err(err(f"dtss run {script}", 127).split("you probably meant: ")[1].splitlines()[0], 2)
+    err(err(f"dtss run {script}", 125).split("you probably meant: ")[1].split(" (if this is intended")[0], 2)
 
 
 def a_loop_over_a_pipe_does_not_warn():
@@ -88,7 +88,7 @@ def recommended_commands_work():
     Path("files").mkdir()
     server = connect("--files", Path("files").resolve())
     for words in ("A=1 B='/x y'", "-- A=1 B='/x y'"):
-        advice = err(f"dtss run {words} printenv A B", 127).split("you probably meant: ")[1].splitlines()[0]
+        advice = err(f"dtss run {words} printenv A B", 125).split("you probably meant: ")[1].splitlines()[0]
         same(cleanup.shell(advice, "1\n/x y\n").stderr, "")
     cleanup.write("y", "echo hi\n")
     os.chmod("y", 0o755)
