@@ -188,11 +188,12 @@ struct dtss_task_spec {
 	/* It is an array: the same once for each of these indices, "1-1000", "0-99:10" or "1,5,9-12", each a task of its own.
 	 * The task itself never runs, and ends when they all have. NULL: none. */
 	const char *array;
-	uint64_t array_of;       /* of one of them, given by the engine: the array, and array is its index; else 0 */
-	uint64_t max_active;     /* so many have begun and not ended at a time; 0: as many as there are workers for */
-	uint64_t max_failed;     /* so many may fail, then no further one begins; 0: all */
-	const char *after_group; /* it is blocked until that group has ended, however its tasks did; its own: until all
-	                            others in it have, and then the group is closed. NULL: none */
+	uint64_t array_of;   /* of one of them, given by the engine: the array, and array is its index; else 0 */
+	uint64_t max_active; /* so many have begun and not ended at a time; 0: as many as there are workers for */
+	uint64_t max_failed; /* so many may fail, then no further one begins; 0: all */
+	const char
+		*after_group; /* It waits for that group, and is skipped unless the group succeeds; see dtss-group(1).
+	                            A task that names its own group closes it. NULL: none */
 
 	/* 1: a failure handler, whose after_group must be its own group. It runs if a task of the group has failed, expired or
 	 * been quarantined, and is skipped otherwise. It requires an agent with DTSS_TAG_RELEASE_3. */

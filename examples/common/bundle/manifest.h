@@ -30,9 +30,7 @@
 
 /* The header with which a scheduler tells an agent that a dependency declares artifacts. */
 #define ARTIFACTS_HEADER "Dtss-Artifacts"
-/* This one has the ID of an "each" dependency whose index has another item, and therefore provides no artifacts. */
-#define OTHER_ITEM_HEADER "Dtss-Other-Item"
-/* This one has the ID of a dependency that is an array, if results of its indices were removed or are too many. */
+/* This one has the ID of a dependency that is an array, if results that the task should get from it are missing. */
 #define INCOMPLETE_HEADER "Dtss-Incomplete"
 
 enum record_type {

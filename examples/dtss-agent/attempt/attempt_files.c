@@ -432,8 +432,6 @@ void attempt_files_step(struct attempts *all, struct attempt *a, uint64_t now_ns
 	f->began_ns = f->began_ns ? f->began_ns : now_ns;
 	has_ended = poll_child(all, a, now_ns, &report);
 	if (has_ended && !may_restart(a, report.verdict)) {
-		if (report.other_item[0])
-			warnings_add(&a->warnings, NULL, DTSS_WARNING_ITEM_MISMATCH, report.other_item);
 		if (report.loose_link[0])
 			attempt_note_loose_link(all, a, report.loose_link);
 		f->is_disposable = report.is_disposable;

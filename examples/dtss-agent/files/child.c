@@ -125,14 +125,6 @@ static int repeats(void *ctx, uint64_t failing_ms)
 	return failing_ms < child.patience_ms || (is_unreachable && failing_ms < TRANSFER_RETRY_MS);
 }
 
-static size_t read_header(char *line, size_t size, size_t count, void *ctx)
-{
-	(void)ctx;
-	post_field_value(line, size * count, OTHER_ITEM_HEADER ":", child.report.other_item,
-			 sizeof child.report.other_item);
-	return size * count;
-}
-
 static int prepare(void *ctx, CURL **easy, const char *method, const char *path)
 {
 	struct child_target next;
@@ -159,7 +151,6 @@ static int prepare(void *ctx, CURL **easy, const char *method, const char *path)
 	snprintf(url, sizeof url, "%s/api/v2%s", child.target.url, path);
 	return -(curl_easy_setopt(*easy, CURLOPT_URL, url) || curl_easy_setopt(*easy, CURLOPT_CUSTOMREQUEST, method) ||
 		 curl_easy_setopt(*easy, CURLOPT_HTTPHEADER, child.client.headers[POST_BYTES]) ||
-		 curl_easy_setopt(*easy, CURLOPT_HEADERFUNCTION, read_header) ||
 		 curl_easy_setopt(*easy, CURLOPT_CONNECTTIMEOUT_MS, (long)POST_CONNECT_MS) ||
 		 curl_easy_setopt(*easy, CURLOPT_PROXY, "") || curl_http_only(*easy) ||
 		 dtss_tls_curl(*easy, &child.client.tls));

@@ -48,7 +48,6 @@ struct child_report {
 	enum child_verdict verdict;
 	char progress[STEP_PROGRESS_MAX + 1];
 	char why[PROBLEM_SENTENCE_MAX]; /* of the failure, or of the current wait; "": none */
-	char other_item[24];            /* the value of OTHER_ITEM_HEADER; "": no response had it */
 	/* The following members are written only at the end. */
 	size_t undeclared_count; /* of the undeclared files that have been stored */
 	int is_disposable;       /* 1: the file storage has every file of the task's directory. */

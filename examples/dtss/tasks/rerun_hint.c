@@ -27,11 +27,8 @@ static void print_hint(const char *run, const char *name, const json_t *task, in
 	task_command(words, command, sizeof command);
 	json_decref(words);
 	if (is_marked)
-		(void)warn_request(task, DTSS_WARNING_NO_RESULT,
-				   "the marked task %s has no result, so %s gets no items and %s without running; "
-				   "to process the items, run %s",
-				   name, dependent,
-				   json_is_true(json_object_get(task, "strict")) ? "fails" : "succeeds", command);
+		say("the marked task %s has no result, so %s gets no items; to process them, run %s", name, dependent,
+		    command);
 	else
 		say("retrying %s does not repeat dependents such as %s, which become stale; to repeat them, wait for "
 		    "the run to finish and run %s",
@@ -62,26 +59,6 @@ static const json_t *find_try(const struct search *s, json_int_t number)
 	return json_object_get(s->tries, id);
 }
 
-/* Warns if a mark has kept the output of an index that the run has superseded. */
-static void check_replacement(const struct search *s, const json_t *task, const char *name)
-{
-	const int is_marked = strcmp(task_substitute(task), "marked") == 0;
-	const json_t *try = find_try(s, task_number(task, "retry_of")), *p;
-
-	/* Only a try of some indices has this variable. If it has more than had failed, it repeats succeeded ones. */
-	while (is_marked && json_object_get(json_object_get(try, "env"), "DTSS_ARRAY_COUNT")) {
-		const json_int_t count = task_number(json_object_get(try, "indices"), "count");
-
-		try = find_try(s, task_number(try, "retry_of"));
-		p = json_object_get(try, "indices");
-		if (p && count > task_number(p, "count") - task_number(p, "succeeded"))
-			(void)warn_request(
-				task, DTSS_WARNING_NO_RESULT,
-				"for an index whose rerun failed, %s passes on the output of its earlier try; see dtss rerun --task",
-				name);
-	}
-}
-
 static int check_task(void *ctx, json_t *task)
 {
 	const struct search *s = ctx;
@@ -89,8 +66,6 @@ static int check_task(void *ctx, json_t *task)
 	char id[24];
 	size_t i;
 
-	if (task_number(task, "retried_by") <= 0 && (!s->chosen || json_object_get(s->chosen, task_text(task, "name"))))
-		check_replacement(s, task, task_text(task, "name"));
 	json_array_foreach (after, i, element)
 		check_dependency(s, task, find_try(s, json_integer_value(element)),
 				 task_after_when(task, i) == DTSS_AFTER_ITEMS);

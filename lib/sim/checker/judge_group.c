@@ -69,10 +69,12 @@ static int judge_handler_not_needed(const struct sim *s, const struct judge_task
 
 int judge_team_skips(struct sim *s, const struct judge_task *t)
 {
-	const int needs_success = t->team && t->last && !t->handler && !t->attempts &&
-				  !(t->warnings.allow & DTSS_WARNING_BIT(DTSS_WARNING_GROUP_FAILED));
+	const struct judge_run *run = &s->judge.runs[JUDGE_AT(t->run)];
+	const int is_waiting = t->team && t->last && !t->attempts;
+	const int is_exempt = t->handler || (run->now.state && !run->forgotten) ||
+			      t->warnings.allow & DTSS_WARNING_BIT(DTSS_WARNING_GROUP_FAILED);
 
-	return needs_success && !judge_team_lives(s, t) && group_has(&s->judge, t, is_unsuccessful);
+	return is_waiting && !is_exempt && !judge_team_lives(s, t) && group_has(&s->judge, t, is_unsuccessful);
 }
 
 /* S14: when all other tasks have finished, a failure handler runs if one of them failed, and is skipped otherwise. */
