@@ -95,29 +95,27 @@ def test_a_virtual_environment_is_an_artifact(api):
 
 
 @pytest.mark.parametrize("target", ["mkfifo a/pipe", "mkdir b; ln -s ../b a/b; ln -s ../a b/a"])
-def test_a_link_is_kept_if_its_target_cannot_be_copied(api, site, target):
-    api.dtss("artifacts", api.run(f"mkdir a; {target}; ln -s a link", artifacts=["link"]), "--to", "to")
+def test_a_link_whose_target_cannot_be_copied_fails_the_task(api, site, target):
+    script = f"mkdir a d; {target}; ln -s a link; ln -s ../a d/link"
+    for artifact in "link", "d":
+        assert "is a link without its target" in api.failure(script, artifacts=[artifact])
+    api.dtss("artifacts", api.run(script, artifacts=["link"], allow=["literal_value"]), "--to", "to")
     assert tree(site.path / "to") == {"link": "-> a"}
 
 
-def test_a_kept_link_causes_a_warning_but_fails_no_strict_task(api, site):
-    for target in site.path, "none":
-        task = api.run(f"ln -s {target} link", artifacts=["link"], strict=True)
-        assert 'warning: the artifact "link" is a link' in api.output(task, "stderr")
+def test_an_artifact_that_is_a_link_without_its_target_fails_the_task(api, site):
+    for target in site.path, "none", site.path / "none":
+        view = api.wait(api.submit(f"ln -s {target} link", artifacts=["l*"]), "failed")
+        assert view["exit_code"] == 73 and '"link" is a link without its target' in view["attempts"][0]["detail"]
+    assert api.output(api.run("ln -s none link", artifacts=["link"], allow=["literal_value"]), "stderr") == ""
     task = api.run("touch a b; ln -s a kept; ln -s b copied", artifacts=["a", "kept", "copied"])
     assert "is a link" not in api.output(task, "stderr")
 
 
-def test_only_a_dangling_link_gets_a_stored_warning(api, site):
-    def run(script, **fields):
-        view = api.wait(api.submit(f"mkdir d; ln -s /bin/sh d/a; {script}", artifacts=["d"], **fields), "succeeded")
-        return [(w["code"], w["message"]) for w in view.get("warnings", [])], api.output(view["id"], "stderr")
-
-    for target in "none", site.path / "none":
-        [(code, message)], stderr = run(f"ln -s {target} d/b")
-        assert code == "literal_value" and "link d/b" in message and '"d/b" is a link whose target does not' in stderr
-    assert run("ln -s none d/b", allow=["literal_value"]) == ([], "")
-    assert run("ln -s a d/b")[0] == run("ln -s none d/b", strict=True)[0] == []
+def test_a_directory_keeps_a_link_without_its_target(api, site):
+    for target in site.path, "none":
+        task = api.run(f"mkdir d; ln -s {target} d/link", artifacts=["d"], strict=True)
+        assert 'warning: the artifact "d/link" is a link' in api.output(task, "stderr")
 
 
 def test_a_checkpoint_keeps_its_links(api, site):
@@ -132,7 +130,8 @@ def test_nothing_is_written_through_a_kept_link(api, site, path):
     shared = site.path / "shared"
     shared.mkdir()
     (shared / "file").write_text("old")
-    link = api.run(f"ln -s {shared / 'file' if path == 'out' else shared} out", artifacts=["out"])
+    link = api.run(f"ln -s {shared / 'file' if path == 'out' else shared} out", artifacts=["out"],
+                   allow=["literal_value"])
     file = api.run(f"mkdir -p $(dirname {path}); printf new >{path}", artifacts=[path])
     assert "a different file exists" in api.failure("true", after=[link, file])
     api.dtss("artifacts", link, "--to", "to")
@@ -172,8 +171,8 @@ def test_a_wildcard_leads_through_links(api, sets, command):
 
 def test_each_link_that_leaves_the_tree_is_named(api, sets):
     for command in ("submit", "--strict", *UPLOAD_SETS), *SENDERS[2:3], ("apply", "s.yaml"):
-        assert sorted(re.findall('warning: .* through the link "(.*)"', api.dtss(*command))) == ["sets/jan", "sets/mar"]
-    assert "warning" not in api.dtss("submit", "--upload", "sets/jan/*.csv", "--upload", "sets/s*/*.csv", "true")
+        assert sorted(re.findall('dtss: .* through the link "(.*)"', api.dtss(*command))) == ["sets/jan", "sets/mar"]
+    assert "the link" not in api.dtss("submit", "--upload", "sets/jan/*.csv", "--upload", "sets/s*/*.csv", "true")
 
 
 def test_a_link_that_a_wildcard_matches_is_not_followed_out_of_the_tree(api, site):
@@ -184,7 +183,8 @@ def test_a_link_that_a_wildcard_matches_is_not_followed_out_of_the_tree(api, sit
         (site.path / "p" / link).symlink_to(target)
 
     def sent(*patterns):
-        (site.path / "p/.w.yaml").write_text(json.dumps({"uploads": patterns, "tasks": {"t": "find * -type f"}}))
+        workflow = {"uploads": patterns, "allow": ["literal_value"], "tasks": {"t": "find * -type f"}}
+        (site.path / "p/.w.yaml").write_text(json.dumps(workflow))
         api.dtss("submit", "--wait", "-f", "p/.w.yaml")
         return sorted(api.dtss("logs", max(task["id"] for task in api.get("/tasks")["tasks"])).split())
 
@@ -193,7 +193,7 @@ def test_a_link_that_a_wildcard_matches_is_not_followed_out_of_the_tree(api, sit
     assert sent("abs/*", "d/rel") == ["abs/secret", "d/rel"]
 
 
-def test_a_link_without_its_target_causes_a_warning(api: Client, site: Installation) -> None:
+def test_an_uploaded_link_without_its_target_is_refused(api: Client, site: Installation) -> None:
     (site.path / "d/sub").mkdir(parents=True)
     for name in "raw", "d/sub/file":
         (site.path / name).write_text("data")
@@ -201,10 +201,13 @@ def test_a_link_without_its_target_causes_a_warning(api: Client, site: Installat
         (site.path / "d" / link).symlink_to(target)
     for target in site.path / "raw", "../raw":
         (site.path / "d/x").symlink_to(target)
-        assert 'warning: the link "d/x"' in api.dtss("submit", "--upload", "d", "true")
-        assert "allow literal_value" in api.dtss("submit", "--strict", "--upload", "d", "true", status=1)
+        before = api.get("/tasks")
+        assert 'the link "d/x" would lack its target' in api.dtss("submit", "--upload", "d", "true", status=1)
+        assert len(api.get("/tasks")["tasks"]) == len(before["tasks"])
+        api.dtss("submit", "--allow", "literal_value", "--upload", "d", "true")
         api.dtss("submit", "--strict", "--upload", "d", "--upload", "d/x", "true")
         (site.path / "d/x").unlink()
+    assert 'the link "d/lock"' in api.dtss("submit", "--upload", "d/lock", "true", status=1)
 
 
 def test_modification_times_are_preserved_but_identify_nothing(api, site, storage):

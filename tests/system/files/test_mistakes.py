@@ -45,7 +45,7 @@ def test_only_tasks_that_ran_have_incomplete_artifacts(api):
 
 def test_absolute_links_within_the_directory_become_relative(site, api):
     task = api.run("mkdir d; echo $PWD; ln -s $PWD/d a; ln -s $DTSS_FILES//a d/b; ln -s $PWD c; ln -s ${PWD}0/x e",
-                   artifacts=["*"])
+                   artifacts=["*"], allow=["literal_value"])
     api.dtss("artifacts", task, "--to", "out")
     assert [os.readlink(site.path / "out" / name) for name in ("a", "d/b", "c", "e")] == [
         "d", "../a", ".", api.output(task).strip() + "0/x"]

@@ -20,7 +20,8 @@ static const char *const scenarios[] = {
 	"artifacts_are_stored_after_the_lease_has_expired_on_the_worker",
 	"a_transfer_ends_when_the_scheduler_has_ended_its_attempt",
 	"a_worker_that_cannot_receive_rejects_the_task",
-	"missing_and_deleted_files_are_explained",
+	"a_hanging_storage_does_not_hold_up_undeclared_files",
+	"missing_and_kept_files_are_explained",
 };
 
 static void run(const char *scenario)

@@ -81,36 +81,6 @@ START_TEST(consecutive_tasks_share_no_steps_results_or_files)
 }
 END_TEST
 
-static const struct {
-	const char *line, *warning;
-} skipped[] = {
-	{ "dtss step d -- echo data >dump", "dtss step d -- sh -c 'COMMAND >FILE'" },
-	{ "{ echo head; dtss step d -- echo data; } >dump", "dtss step d -- sh -c 'COMMAND >FILE'" },
-	{ "dtss step d -- echo data | cat >dump", "dtss step d -- bash -eo pipefail -c 'COMMAND | COMMAND'" },
-	{ "value=$(dtss step d -- echo data)", "use --keep" },
-	{ "dtss step d -- echo data", NULL },
-	{ "dtss step d -- true >dump; dtss step e -- echo data >/dev/null", NULL },
-	{ "dtss step d -- echo data >>dump; [ $(cat dump) = data ]", NULL },
-	{ "dtss step --keep d -- echo data >dump; [ $(cat dump) = data ]", NULL },
-	{ "dtss step d -- sh -c \"echo data >dump\"; [ $(cat dump) = data ]", NULL },
-};
-
-START_TEST(a_skipped_step_warns_if_its_output_is_missed)
-{
-	const int is_file = skipped[_i].warning && strstr(skipped[_i].warning, ">FILE");
-	char script[512];
-
-	snprintf(script, sizeof script,
-		 "dtss run --retries 1 -- sh -ec '%s; [ $DTSS_ATTEMPT = 2 ]' && ! grep -s dtss dump", skipped[_i].line);
-	cli_shell(&c, &run, script);
-	ck_assert_msg(run.status == 0, "%s", run.err);
-	ck_assert_int_eq(cli_count(run.err, "warning: step d was skipped"), skipped[_i].warning != NULL);
-	ck_assert_int_eq(cli_count(run.err, "warning: task 1 skipped step d,"), is_file);
-	ck_assert_int_eq(cli_count(run.err, "warning"), (skipped[_i].warning != NULL) + is_file);
-	ck_assert_msg(!skipped[_i].warning || strstr(run.err, skipped[_i].warning), "%s", run.err);
-}
-END_TEST
-
 static const char *const self_triggers[] = {
 	"sed -i s/a/b/ {}",
 	"sh -c 'mv \"$DTSS_FILE\" away; mv away \"$DTSS_FILE\"'",
@@ -143,7 +113,6 @@ Suite *suite_story_agent_shell(void)
 	tcase_add_test(tcase, a_strict_umask_reaches_a_shared_schedule_and_is_no_part_of_a_key);
 	tcase_add_test(tcase, private_uploads_and_artifacts_stay_private);
 	tcase_add_test(tcase, consecutive_tasks_share_no_steps_results_or_files);
-	tcase_add_loop_test(tcase, a_skipped_step_warns_if_its_output_is_missed, 0, sizeof skipped / sizeof skipped[0]);
 	tcase_add_loop_test(tcase, a_task_that_triggers_itself_is_named_in_the_log, 0, 2);
 	suite_add_tcase(suite, tcase);
 	return suite;

@@ -316,7 +316,14 @@ def a_worker_that_cannot_receive_rejects_the_task():
     same((full["cause"], s.call(f"/tasks/{unable}").get("attempts", [])), ("rejected", []))
 
 
-def missing_and_deleted_files_are_explained():
+def a_hanging_storage_does_not_hold_up_undeclared_files():
+    s = Site()
+    task = s.hold(SEND, artifacts=[])
+    has(s.ends(task)["detail"], "the worker keeps files")
+    same([path.read_text() for path in Path("w/kept").glob("*/out")], ["1\n"])
+
+
+def missing_and_kept_files_are_explained():
     s = Site()
     for argv in ["./job"], ["sh", "-c", "./job"], ["sh", "job"], [sys.executable, "-S", "job"]:
         has(s.ends(s.sh("", argv=argv), "failed")["detail"], ADVICE)
@@ -324,8 +331,9 @@ def missing_and_deleted_files_are_explained():
         assert ADVICE not in s.ends(task, "failed")["detail"]
     for files in {}, {"uploads": s.upload("in", "1"), "artifacts": ["*.csv"]}:
         task = s.sh("touch lost.txt; echo why >&2; false", **files)
-        same((s.ends(task, "failed")["detail"], s.output(task, "stdout")), ("last words: why", ""))
-        has(s.output(task), 'why\ndtss-agent: deleting the task\'s temporary directory, including "lost.txt"')
+        assert s.ends(task, "failed")["detail"].endswith("last words: why")
+        same((s.output(task), s.output(task, "stdout"), s.kept(task)), ("why\n", "", [] if files else ["lost.txt"]))
+    has(s.first(task)["detail"], str(next(Path.cwd().glob(f"w/kept/task-{task}-*/lost.txt")).parent))
 
 
 main(globals())
