@@ -98,7 +98,8 @@ static int submitted_on_this_machine(const struct dtss_task_spec *spec)
 int place_wants_env(const struct dtss_task_spec *spec)
 {
 	return spec->here_env != 0 && !packed_host_has_machine(spec->here_host, spec->here_env) &&
-	       !task_spec_label(spec, "schedule") && !task_spec_label(spec, "notice_of");
+	       !task_spec_label(spec, "schedule") && !task_spec_label(spec, "notice_of") &&
+	       !task_spec_variable(spec, DTSS_ANYWHERE_VARIABLE);
 }
 
 /* A deployment replaces a directory and keeps its path. Nobody watches a scheduled task, so it must not fall back. */

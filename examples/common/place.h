@@ -23,7 +23,7 @@ uint64_t place_boot(void);
 /* Returns the fingerprint of this machine, which survives reboots. A task without a saved environment carries it in here_env. */
 uint64_t place_machine(void);
 
-/* Returns 1 if the submitter has saved its environment for the task. */
+/* Returns 1 if the submitter has saved its environment for the task, and has not said that any worker will do. */
 int place_wants_env(const struct dtss_task_spec *spec);
 
 /* How an agent treats the submitter's directory. */

@@ -285,6 +285,7 @@ int spawn_prepare(struct spawn *spawn, const struct dtss_agent_start *start, con
 		return ENOMEM;
 	spawn->umask = SPAWN_UMASK;
 	spawn->is_shared = spec->shared_env_count > 0;
+	spawn->requires_here = !spawn->is_shared && spec->cwd && spec->here && strcmp(spec->cwd, spec->here) == 0;
 	if (spawn->is_shared && !(caller = env_of_shared(spec)))
 		return ENOMEM;
 	if (!caller && !spawn->account->drop && !spec->image)
@@ -411,8 +412,10 @@ void spawn_explain(const struct spawn_failure *failure, const struct spawn *spaw
 		break;
 	case SPAWN_CWD:
 	case SPAWN_HERE_GONE:
-		snprintf(detail, DTSS_DETAIL_LEN_MAX + 1, "cwd: cannot enter \"%s\": %s",
-			 utf8_cut(name, sizeof name, failure->step == SPAWN_CWD ? spawn->cwd : spawn->here), why);
+		snprintf(detail, DTSS_DETAIL_LEN_MAX + 1, "cwd: cannot enter \"%s\": %s%s",
+			 utf8_cut(name, sizeof name, failure->step == SPAWN_CWD ? spawn->cwd : spawn->here), why,
+			 spawn->requires_here && failure->err == EACCES ? "; see --shared, --upload and --anywhere" :
+									  "");
 		break;
 	case SPAWN_MAKE_CWD:
 		snprintf(detail, DTSS_DETAIL_LEN_MAX + 1, "cannot create the task's directory: %s", why);

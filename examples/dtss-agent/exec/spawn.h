@@ -25,6 +25,7 @@ struct spawn {
 	int make_cwd;       /* cwd does not exist yet */
 	int foreign_env;    /* here_env names the environment of another owner, so the task does not get it */
 	int has_caller_env; /* the task gets the environment that its submitter has saved */
+	int requires_here;  /* its cwd is the submitter's directory, because the command has a relative path */
 	int is_shared;      /* the task has shared_env, so another worker may have a cwd that this one lacks */
 	int one_output;     /* both go where stdout goes */
 	int has_input;      /* else there is nothing to read */

@@ -104,11 +104,11 @@ static int runs_in_our_directory(const json_t *task, const json_t *fresh)
 
 static int is_array(const json_t *task)
 {
-	const json_t *when;
+	const json_t *dependency;
 	size_t i;
 
-	json_array_foreach (json_object_get(task, "after"), i, when)
-		if (json_is_string(when) && strncmp(json_string_value(when), "items:", strlen("items:")) == 0)
+	json_array_foreach (json_object_get(task, "after"), i, dependency)
+		if (strcmp(task_text(dependency, "when"), "items") == 0)
 			return 1;
 	return json_object_get(task, "array") || json_object_get(task, "items");
 }

@@ -30,6 +30,8 @@ static int needs_this_machine(const json_t *task)
 		return 0;
 	if (json_array_size(json_object_get(task, "secrets")) > 0)
 		return 1;
+	if (!is_container && json_object_get(json_object_get(task, "env"), DTSS_ANYWHERE_VARIABLE))
+		return task_text(task, "cwd")[0] && !json_object_get(task, "shared_env");
 	return is_container ? json_array_size(json_object_get(task, "volumes")) > 0 :
 			      !json_object_get(task, "shared_env") &&
 				      (task_text(task, "here")[0] || task_text(task, "cwd")[0]);

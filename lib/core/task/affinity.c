@@ -105,34 +105,29 @@ int affinity_resolve(struct dtss_sched *s, const struct dtss_task_spec *asked, s
 	const char *host = asked->affinity_host != NULL ? asked->affinity_host : "";
 	const int gets_fresh_directory = spec_has_files(filled) || filled->tag_count > 0;
 	const int is_named = host[0] != '\0' && strlen(DTSS_TAG_ON) + strlen(host) <= DTSS_TAG_LEN_MAX;
-	int has_agent = 0;
+	int has_agent;
 
 	spec_drop_affinity(filled);
 	if (asked->affinity == DTSS_AFFINITY_ANYWHERE)
 		return affinity_export_anywhere(s, filled, room);
-	if (asked->affinity == DTSS_AFFINITY_DEFAULT || !affinity_is_unstated(asked))
+	if (asked->affinity == DTSS_AFFINITY_DEFAULT || !is_named || !affinity_is_unstated(asked))
 		return 0;
-	if (is_named) {
-		memcpy(room->tag, DTSS_TAG_ON, strlen(DTSS_TAG_ON));
-		memcpy(room->tag + strlen(DTSS_TAG_ON), host, strlen(host) + 1);
-		room->tags[0] = room->tag;
-		has_agent = affinity_has_agent(s, room->tag, filled);
-	}
+	memcpy(room->tag, DTSS_TAG_ON, strlen(DTSS_TAG_ON));
+	memcpy(room->tag + strlen(DTSS_TAG_ON), host, strlen(host) + 1);
+	room->tags[0] = room->tag;
+	has_agent = affinity_has_agent(s, room->tag, filled);
 	if (has_agent && asked->notify_run != NULL) { /* The notification follows the preference. */
 		filled->prefer_tags = room->tags;
 		filled->prefer_tag_count = 1;
 	}
-	if (gets_fresh_directory)
+	if (gets_fresh_directory || (!has_agent && asked->affinity == DTSS_AFFINITY_HOST))
 		return 0;
-	if (has_agent) {
-		filled->tags = room->tags;
-		filled->tag_count = 1;
-	}
-	if (asked->affinity != DTSS_AFFINITY_DIRECTORY)
-		return 0;
-	filled->cwd = asked->here;
+	filled->tags = room->tags;
+	filled->tag_count = 1;
+	if (asked->affinity == DTSS_AFFINITY_DIRECTORY)
+		filled->cwd = asked->here;
 	/* A repeated submission only finds its task. Without any agent, the submitter's may be about to start. */
-	if (has_agent || !is_named || key_of(s, asked) != NULL || !affinity_has_agent(s, NULL, filled))
+	if (has_agent || key_of(s, asked) != NULL || !affinity_has_agent(s, NULL, filled))
 		return 0;
 	return sched_problem(s, DTSS_E_INVALID, "affinity",
 			     "no relative path in the command, because no agent on the submitter's machine can run it; "

@@ -231,7 +231,7 @@ class Cli(Interface):
     task_writes = forms.CLI.keys() - {"name", "singleton", "hold", "not_before", "delay_ms"}
     # These options set no field, are another way to write one, or need a workflow file.
     OTHERS = set("""file lines set group no-env on on-each cpus mem gpus at every on-file dry-run wait json url server
-        path token-file ca client-cert client-key upload version help max-active-runs each shared detach""".split())
+        path token-file ca client-cert client-key upload version help max-active-runs each shared detach anywhere""".split())
 
     def unknown(self):
         usage = self.cell.dtss("submit", "--help") + self.cell.dtss("schedule", "add", "--help")
@@ -357,7 +357,7 @@ class C(Program):
     PUT, GET, LIST, SIBLING = 1, 6, 7, 2 ** 62
 
     def unknown(self):
-        spec = c_members("dtss/task.h", "dtss_task_spec") - {"retry"}
+        spec = c_members("dtss/task.h", "dtss_task_spec") - {"affinity", "affinity_host", "retry"}
         retry = {f"retry.{name}" for name in c_members("dtss/policy.h", "dtss_retry")}
         return (((spec | retry) - forms.C.names())
                 | (c_members("dtss/policy.h", "dtss_retry_rule") - {"causes", "action", "exit_min", "exit_max"})

@@ -60,8 +60,8 @@ START_TEST(an_edit_from_another_directory_keeps_the_directory)
 	       "cd ../ci; dtss schedule edit w -f ../w.yaml; " WHERE SHOWN,
 	       "w\nw\nq\nq\n");
 	ck_assert_ptr_nonnull(strstr(run.err, "add --cwd"));
-	expect("cd new; dtss schedule edit w -- pwd; " WHERE SHOWN, "w\nnew\nnew\n");
-	ck_assert_ptr_nonnull(strstr(run.err, "now runs in the current directory instead of /"));
+	expect("cd new; dtss schedule edit w -- pwd; " WHERE SHOWN, "w\nq\nq\n");
+	ck_assert_ptr_nonnull(strstr(run.err, "add --cwd"));
 	expect("dtss schedule edit w --cwd ci; dtss schedule edit w -f w.yaml; " WHERE, "w\nw\nci\n");
 	expect("dtss schedule edit w -f w.yaml --cwd new; dtss schedule edit w -f w.yaml; " WHERE SHOWN
 	       "rmdir new; dtss wait $(dtss schedule fire w); echo $?",

@@ -14,11 +14,12 @@ from reader import Reader, Step, Terminal
 LOCAL = {"retry 2": "retry $(dtss ls --state failed --label schedule=backup --columns id)", 'du -sh "$HOME"': "uname",
          "df -h": "hostname", "--start": "--start 2>init.log", **JOIN, **other_hours()}
 CRON = [Step("mv notes Notes"), Step("dtss wait backup", status=1), Step("cat alerts.txt", when="test -s alerts.txt")]
-MORE_WORK = """dtss schedule add clean --cron @yearly -- find . -name '*.tmp' -delete &&
+# With --cwd, this work is not bound to its machine until the cluster is created.
+MORE_WORK = """dtss schedule add clean --cron @yearly --cwd . -- find . -name '*.tmp' -delete &&
     echo 'tasks: {a: echo a >a.txt, b: {run: cp a.txt b.txt, after: a}}' >copy.yaml &&
-    dtss schedule add copy --cron @yearly -f copy.yaml &&
-    queued=$(dtss submit --hold -- touch queued.txt) &&
-    sweep=$(dtss submit --after $queued --array 1-3 -- sh -c 'touch index$DTSS_ARRAY_INDEX.txt')"""
+    dtss schedule add copy --cron @yearly --cwd . -f copy.yaml &&
+    queued=$(dtss submit --hold --cwd . -- touch queued.txt) &&
+    sweep=$(dtss submit --after $queued --cwd . --array 1-3 -- sh -c 'touch index$DTSS_ARRAY_INDEX.txt')"""
 
 
 class Machine(Terminal):
