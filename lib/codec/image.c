@@ -6,6 +6,7 @@
 #define LOWER DIGITS "abcdefghijklmnopqrstuvwxyz"
 #define ALNUM LOWER "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
 #define DIGEST_HEX_MIN 32
+#define ID_HEX_MIN 12 /* as Docker and Podman print an ID */
 #define TAG_LEN_MAX 128
 
 /* This is strspn(), which the pure modules do not link. */
@@ -80,4 +81,14 @@ int image_is_reference(const char *text)
 		at += len;
 	}
 	return at != NULL && (*at == '\0' || (*at == '@' && image_is_digest(at + 1)));
+}
+
+int image_is_latest(const char *reference)
+{
+	const size_t hex = span(reference, DIGITS "abcdef");
+	const char *tag = skip_words(skip_registry(reference), LOWER, "._-/");
+
+	if (hex >= ID_HEX_MIN && reference[hex] == '\0')
+		return 0;
+	return *tag == '\0' || strcmp(tag, ":latest") == 0;
 }

@@ -131,6 +131,8 @@ int queue_has_keys(const struct dtss_sched *s, const char *name); /* 0: the engi
 /* limit_store.c: the key overrides in any order; *at starts as NULL, and no change may come in between. Returns 0
  * after the last override. */
 int limit_override_next(const struct dtss_sched *s, const void **at, struct dtss_limit_settings *ret_settings);
+/* capable.c: returns the number of available workers that have all tags of a valid task and can run containers. */
+size_t capable_count_for_image(const struct dtss_sched *s, const struct dtss_task_spec *spec);
 /* limit_table.c: returns 1 if the key is not shared, and an unfinished task of another owner names it. */
 int limit_has_other_owner(const struct dtss_sched *s, const char *key, const char *owner);
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "core/worker/capable.h"
+#include "core/driver.h"
 
 /*
  * Each assignment asks whether another worker could run the task. The pool cannot tell, because it ranks a full worker like an
@@ -74,6 +75,27 @@ static int is_cache_correct(const struct dtss_sched *s, const struct requirement
 		return 1;
 	found = find_first_two(s, n);
 	return found.first == n->capable.first && found.second == n->capable.second;
+}
+
+static int capable_has_tag(const struct dtss_sched *s, const struct worker *w, const char *text)
+{
+	const struct intern *tag = intern_find(&s->tags, text);
+
+	return tag && worker_has_tag(w, tag->number);
+}
+
+size_t capable_count_for_image(const struct dtss_sched *s, const struct dtss_task_spec *spec)
+{
+	size_t count = 0;
+
+	for (const struct worker *w = s->available; w; w = w->next_available) {
+		int fits = capable_has_tag(s, w, DTSS_TAG_CONTAINERS);
+
+		for (size_t i = 0; fits && i < spec->tag_count; i++)
+			fits = capable_has_tag(s, w, spec->tags[i]);
+		count += fits ? 1 : 0;
+	}
+	return count;
 }
 
 int capable_check(const struct dtss_sched *s)

@@ -90,6 +90,20 @@ def test_only_the_named_version_is_pulled(cluster, engine, registry):
     assert run(cluster, f"{name}:latest@{old}", "--pull", "always").stdout == "oldest\n"
 
 
+@pytest.mark.parametrize("tag", ["", ":latest"])
+def test_two_workers_do_not_run_their_own_copies_of_the_latest_image(cluster, engine, registry, tag):
+    image = f"{registry.host}/moving{tag}"
+    registry.push("moving", "latest", "first")
+    assert run(cluster, image, "--pull", "always").stdout == "first\n"
+    registry.push("moving", "latest", "second")
+    cluster.start_agent("b", "--container-engine", engine.url)
+    refused = run(cluster, image)
+    assert refused.returncode != 0 and refused.stdout == "" and "--pull always" in refused.stderr
+    assert run(cluster, image, "--on", "a").stdout == "first\n"
+    assert run(cluster, image, "--allow", "literal_value").stdout == "first\n"
+    assert run(cluster, image, "--pull", "always").stdout == "second\n"
+
+
 def test_a_missing_image_is_a_start_failure_that_names_it(cluster, registry):
     for image, cause in [(f"{registry.host}/absent:1", "manifest unknown"),
                          ("sha256:" + "0" * 64, "an image ID cannot be pulled")]:

@@ -5,6 +5,7 @@
 #include "codec/indices.h"
 #include "codec/spec_flow.h"
 #include "node/kernel/warn.h"
+#include "node/ops/task/image_check.h"
 #include "node/ops/task/results_check.h"
 
 #define GRAPH_WARN_RESULTS_MAX 10000 /* the most indices whose results an agent fetches */
@@ -91,6 +92,8 @@ int node_warn_graph(struct dtss_node *n, struct node_request *r, const struct dt
 	struct dtss_task_spec first;
 	size_t at = 0;
 
+	if (image_refuse_latest(n, r, specs, count))
+		return 1;
 	if (specs->size <
 	    offsetof(struct dtss_task_spec, labels)) /* The program's struct ends before the dependencies. */
 		return 0;
