@@ -179,8 +179,6 @@ int attempt_has_succeeded(const struct attempt *a);
 int attempt_has_own_directory(const struct attempt *a);
 /* attempt_warn.c: call it once the directory is chosen. */
 void attempt_warn_of_environment(struct attempt *a, const struct dtss_task_spec *spec);
-/* Adds the warning literal_value about what, and prints the line in the task's stderr. Neither may contain a secret. */
-void attempt_warn_of_literal(const struct attempts *all, struct attempt *a, const char *what, const char *line);
 /* Notes that the task may not enter the submitter's directory. */
 void attempt_warn_of_access(struct attempt *a);
 /* Notes that so many processes, which may be 0, are killed after the command's success. */

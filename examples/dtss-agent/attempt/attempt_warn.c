@@ -6,9 +6,8 @@
 #include "common/packed.h"
 #include "common/place.h"
 #include "common/utf8.h"
-#include "dtss-agent/files/unsent.h"
 
-/* Decides the warnings of an attempt, except those about files and steps. dtss_warnings(7) states each rule. */
+/* Decides the warnings of an attempt. dtss_warnings(7) states each rule. */
 
 void warnings_add(struct warnings *w, const struct secrets *secrets, uint32_t reason, const char *argument)
 {
@@ -50,16 +49,6 @@ void attempt_warn_of_access(struct attempt *a)
 		warnings_add(&a->warnings, NULL, DTSS_WARNING_OTHER_ENVIRONMENT, "");
 }
 
-/* This warning must not fail a strict task, so such a task gets only the line in its stderr. */
-void attempt_warn_of_literal(const struct attempts *all, struct attempt *a, const char *what, const char *line)
-{
-	if (a->warnings.allow & DTSS_WARNING_BIT(DTSS_WARNING_LITERAL_VALUE))
-		return;
-	attempt_note(all, a, line);
-	if (!a->warnings.is_strict)
-		warnings_add(&a->warnings, NULL, DTSS_WARNING_LITERAL_VALUE, what);
-}
-
 void attempt_warn_of_kills(struct attempt *a, int count)
 {
 	char text[12];
@@ -92,7 +81,7 @@ static void check_output(struct attempt *a)
 		warnings_add(&a->warnings, NULL, DTSS_WARNING_MASKED_OUTPUT, a->secrets.all[secret - 1].name);
 }
 
-/* A failure is not silent, and its message needs the room. It keeps only the warnings about missing files, which may explain it. */
+/* A failure is not silent, and its message needs the room. */
 void attempt_warn_of_end(struct attempt *a, struct dtss_typed_outcome *outcome)
 {
 	const int is_false = a->files.is_condition && !a->interrupted && outcome->cause == DTSS_CAUSE_EXIT &&
@@ -101,10 +90,8 @@ void attempt_warn_of_end(struct attempt *a, struct dtss_typed_outcome *outcome)
 	check_output(a);
 	for (const struct noted_warning *w = a->warnings.all;
 	     w < a->warnings.all + DTSS_OUTCOME_WARNINGS_MAX && w->reason; w++) {
-		if (!attempt_has_succeeded(a) && !is_false && w->reason != DTSS_WARNING_STEP_FILES_LOST)
+		if (!attempt_has_succeeded(a) && !is_false)
 			continue;
 		outcome->warnings[outcome->warning_count++] = (struct dtss_outcome_warning){ w->reason, w->argument };
-		if (w->reason == DTSS_WARNING_LEFT_FILES && a->warnings.is_strict)
-			(void)unsent_keep(a->dir, a->kin.task, a->kin.attempt);
 	}
 }
