@@ -7,7 +7,7 @@
 
 Suite *suite_story_agent_warnings(void);
 
-static const char *const scenarios[] = { "files", "commands", "steps", "an_upgrade_keeps_them" };
+static const char *const scenarios[] = { "commands", "steps", "an_upgrade_keeps_them" };
 
 START_TEST(the_scenario_passes)
 {

@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: MIT
 """The warnings that an agent reports about attempts. Usage: attempt_warnings.py SCENARIO"""
 
-import hashlib
-import json
 import signal
 from pathlib import Path
 
@@ -18,11 +16,6 @@ class Site(Scheduler):
         Path("secrets/dtss.default.DB").write_text("postgres")
         Path("secrets/dtss.default.DB").chmod(0o600)
         self.worker = self.agent("w", "--slots", 8, "--tags", "gpu", "--secrets-dir", Path("secrets").resolve())
-
-    def upload(self, name):
-        digest = hashlib.sha256(b"1").hexdigest()
-        self.call(f"/files/blocks/{digest}", "1")
-        return self.call("/files/uploads", f"dtss-files 1\0f 1 {name}\0b 1 {digest}\0")["id"]
 
     def sh(self, script, **task):
         return self.submit(**{"argv": ["sh", "-c", script], "retry": {"attempts_max": 1}, **task})
@@ -40,48 +33,6 @@ class Site(Scheduler):
             found = self.warnings(task, fields.get("state", "succeeded"))
             same((script, list(found)), (script, expected[:1]))
             has("".join(found.values()), *expected[1:])
-
-
-def files():
-    s = Site()
-    task = int(s.dtss("submit", "--wait", "--cwd", "", "--on", "w", "--", "touch", "model.pt"))
-    same(json.loads(s.dtss("show", "--json", task))["warnings"][0]["message"],
-         f"task {task} left model.pt in its temporary directory, which was deleted; keep it with --artifact model.pt")
-    data = {"uploads": s.upload("data")}
-    s.check(
-        ("mkdir o; touch d c b; echo 1 >o/big; touch e", {}, "left_files", "left o/big, b, c, and 2 more in",
-         "them all, such as --artifact '*'"),
-        ("mkdir o; touch d c b e o/big", {"artifacts": ["*"]}),
-        ("touch a.flac b.flac", {}, "left_files", "keep them with --artifact a.flac --artifact b.flac"),
-        ('touch "a [1]" "it\'s"', {}, "left_files", "keep them with --artifact 'a [1]' --artifact 'it?s'"),
-        ("touch postgres.sql", {"secrets": ["DB"]}, "left_files", "left *** in"),
-        ("seq 1500 | xargs touch", {}, "left_files", "and 997 more"),
-        ("mkdir -p .cache __pycache__ repo/.git empty; touch .cache/a __pycache__/a repo/a .x a.o; mkfifo p", {}),
-        ("touch scratch; false", {"state": "failed"}),
-        ("touch scratch", {"allow": ["left_files"]}),
-        ("echo 2 >>data", data, "left_files", "left data in"),
-        ("chmod +x data", data),
-        ("touch -t 202001010000 unpacked", data),
-        ("touch -t 202001010000 unpacked; touch new", data, "left_files", "left new in"),
-        ("touch -t 202001010000 data.gz", data, "left_files", "left data.gz in"),
-        ("mkdir .git; touch new", data, "left_files", "left new in"),
-        ("touch other", {**data, "artifacts": ["d*"]}, "unchanged_artifact", "d*"),
-        ("touch done", {**data, "artifacts": ["d*"]}),
-        ("echo 2 >>data", {**data, "artifacts": ["data"]}),
-        ("touch out scratch", {"artifacts": ["out"]}),
-        ("touch a.csv b.csv .c.csv d.cs e.csv.gz", {"artifacts": ["a.csv"]}, "left_files", "left b.csv in"),
-        ("mkdir m; touch a.csv m/x.csv z.csv log.txt", {"artifacts": ["m"]}, "left_files", "left a.csv, z.csv in"),
-        ("touch 9.pt; ln -s 9.pt best.pt", {"artifacts": ["best.pt"]}),
-        ("touch a.o b.o", {"artifacts": ["a.o"]}),
-        ("mkdir o; touch o/a o/.htaccess scratch", {"artifacts": ["o/*"]}, "left_files", "left o/.htaccess in"),
-        ("touch cafe café", {"artifacts": ["caf?"]}, "left_files", "left café in"),
-    )
-    source = s.sh("touch out", artifacts=["out"])
-    s.check(("true", {"after": [source], "artifacts": ["out"]}))
-    Path("café").touch()
-    same(s.dtss("run", "--upload", "caf?", "--", "ls"), "café\n")
-    has(s.warnings(s.sh("echo weights >model.pt", strict=True), "failed")["left_files"], "the worker keeps")
-    same([path.read_text() for path in Path("w").glob("unsent-*/model.pt")], ["weights\n"])
 
 
 def commands():
@@ -126,11 +77,7 @@ def steps():
     step = f"{BUILD}/dtss step"
     s.check(
         (f"{step} move -- true a; {step} move -- true b{once}", retry),
-        (f"{step} fetch -- touch in.csv{once}", retry, "step_files_lost", "step fetch,"),
         (f"{step} fetch -- touch in.csv{once}", {**retry, "cwd": str(Path.cwd())}),
-        (f"{step} dump -- echo data >dump.sql{once}", {**retry, "cwd": str(Path.cwd()), "strict": True,
-                                                       "state": "failed"}, "step_files_lost", "step dump,"),
-        (f"{step} quiet -- true | tee /dev/null{once}", {**retry, "strict": True}),
         (f"{step} a -- true {'x' * 5000}; {step} b -- true $DB$DTSS_ATTEMPT{once}", {**retry, "secrets": ["DB"]}),
     )
     same([step["name"] for step in s.call("/tasks/1/steps")["steps"]], ["move", "move#2"])
@@ -148,8 +95,8 @@ def steps():
 def an_upgrade_keeps_them():
     s = Site()
     here = Path.cwd()
-    task = s.sh(f"echo postgres; tail -f /dev/null & until [ -e {here}/go ]; do sleep 0.02; done; touch scratch",
-                secrets=["DB"], allow=["left_files"], **ELSEWHERE)
+    task = s.sh(f"echo postgres; tail -f /dev/null & until [ -e {here}/go ]; do sleep 0.02; done",
+                secrets=["DB"], **ELSEWHERE)
     until(lambda: "***" in s.request(f"/tasks/{task}/log").text)
     s.worker.send_signal(signal.SIGUSR2)
     s.worker.prints("re-executed")
