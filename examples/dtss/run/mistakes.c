@@ -13,7 +13,6 @@
 #include "common/script.h"
 #include "dtss/client/refusal.h"
 #include "dtss/files/files.h"
-#include "dtss/output/warn.h"
 #include "dtss/view/view.h"
 #include "dtss/workflow/reader.h"
 
@@ -328,12 +327,12 @@ static const char *visible_directory(const json_t *task)
 	return json_task_has_image(task) || json_object_get(task, "uploads") || access(dir, X_OK) != 0 ? NULL : dir;
 }
 
-static int warn_missing(const json_t *policy, const char *subject, const char *command, const char *dir)
+static int refuse_missing(const json_t *policy, const char *subject, const char *command, const char *dir)
 {
-	return warn_request(policy, DTSS_WARNING_MISPLACED_ARGUMENT,
-			    "%s \"%.80s\" will run in %.180s, where its program does not exist; "
-			    "correct the name, or use an absolute path",
-			    subject, command, dir);
+	return refuse_request(policy, DTSS_WARNING_MISPLACED_ARGUMENT,
+			      "%s \"%.80s\" will run in %.180s, where its program does not exist; "
+			      "correct the name, or use an absolute path",
+			      subject, command, dir);
 }
 
 /* Only the first command counts, because it may create the programs of the others. */
@@ -342,7 +341,7 @@ static int check_script(const json_t *policy, const char *subject, const char *s
 	char first[PATH_LEN_MAX];
 
 	snprintf(first, sizeof first, "%.*s", (int)strcspn(script, ";&|(\n"), script);
-	return script_lacks_program(dir, first) ? warn_missing(policy, subject, first, dir) : 0;
+	return script_lacks_program(dir, first) ? refuse_missing(policy, subject, first, dir) : 0;
 }
 
 int mistakes_check_programs(const json_t *policy, const json_t *task, int checks_command)
@@ -363,6 +362,6 @@ int mistakes_check_programs(const json_t *policy, const json_t *task, int checks
 	if (program[0] != '/' && strchr(program, '/') && !is_shell_command(program) &&
 	    snprintf(path, sizeof path, "%s/%s", dir, program) < (int)sizeof path && access(path, F_OK) != 0 &&
 	    errno == ENOENT)
-		return warn_missing(policy, "the command", program, dir);
+		return refuse_missing(policy, "the command", program, dir);
 	return 0;
 }

@@ -9,8 +9,8 @@ int mistakes_in_path(const char *dirs, const char *word);
 /* Refuses these words, at least one, if they are probably not the command that was meant. Returns as refuse_request(). */
 int mistakes_check(const struct cli *cli, char **words, int count);
 /*
- * Warns if the task's notification, or with checks_command its command, starts with a relative program that its directory lacks.
- * policy is the first argument of warn_request(), whose result is returned.
+ * Refuses a task whose notification, or with checks_command whose command, starts with a relative program that its directory
+ * lacks. policy is the first argument of refuse_request(), whose result is returned.
  */
 int mistakes_check_programs(const json_t *policy, const json_t *task, int checks_command);
 

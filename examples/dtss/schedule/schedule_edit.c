@@ -14,6 +14,7 @@
 #include "dtss/run/complete.h"
 #include "dtss/schedule/directory.h"
 #include "dtss/schedule/moved.h"
+#include "dtss/spec/affinity.h"
 #include "dtss/view/schedule.h"
 #include "dtss/view/view.h"
 
@@ -193,9 +194,10 @@ static int merge(struct cli *cli, json_t *definition, const json_t *old)
 		return -1;
 	if (follows_on(cli, definition) && json_object_set_new(definition, "cron", json_string("@reboot")) != 0)
 		return -1;
-	return schedule_bind(definition) != 0 || schedule_take_times(cli, definition) != 0 ?
-		       -1 :
-		       schedule_warn(cli, definition, 0);
+	if (schedule_bind(definition) != 0 || affinity_edit_schedule(cli, definition, old) != 0 ||
+	    schedule_take_times(cli, definition) != 0)
+		return -1;
+	return schedule_warn(cli, definition, 0);
 }
 
 /* Without tokens, the scheduler would store any name unchecked. Returns 0, or -1 after printing an error. */
@@ -243,7 +245,8 @@ int command_schedule_edit(struct cli *cli)
 	if (json_object_get(cli->task, "name") || json_object_get(cli->unset, "name"))
 		return options_refuse("dtss schedule edit", "--name: a schedule cannot be renamed");
 	if (json_object_size(cli->schedule) + json_object_size(cli->task) == 0 && !cli->unset && !owner &&
-	    cli->operand_count == 1 && !cli->file && json_object_size(cli->set) == 0 && !cli->defaults)
+	    !cli->anywhere && cli->operand_count == 1 && !cli->file && json_object_size(cli->set) == 0 &&
+	    !cli->defaults)
 		return options_refuse("dtss schedule edit", "nothing to change: specify an option or a new command");
 	path = schedule_path(cli->operands[0], "");
 	rc = path ? call_ask(cli, &call, "GET", path, NULL) : -1;

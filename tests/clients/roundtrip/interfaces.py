@@ -231,7 +231,8 @@ class Cli(Interface):
     task_writes = forms.CLI.keys() - {"name", "singleton", "hold", "not_before", "delay_ms"}
     # These options set no field, are another way to write one, or need a workflow file.
     OTHERS = set("""file lines set group no-env on on-each cpus mem gpus at every on-file dry-run wait json url server
-        path token-file ca client-cert client-key upload version help max-active-runs each shared detach anywhere""".split())
+        path token-file ca client-cert client-key upload version help max-active-runs each shared detach
+        anywhere""".split())
 
     def unknown(self):
         usage = self.cell.dtss("submit", "--help") + self.cell.dtss("schedule", "add", "--help")

@@ -14,7 +14,6 @@ static const char *const scenarios[] = {
 	"a_limit_of_another_owner_warns_those_who_may_see_it",
 	"omitted_tasks_and_workers_are_named",
 	"a_stray_word_does_not_silently_become_the_command",
-	"a_new_command_in_another_directory_warns",
 	"each_refuses_foreign_placeholders",
 	"a_failed_notification_is_reported",
 	"the_indices_and_retries_of_an_array_are_found",

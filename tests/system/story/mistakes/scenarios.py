@@ -186,15 +186,6 @@ def a_stray_word_does_not_silently_become_the_command() -> None:
     same(err("dtss schedule edit db -- sync; dtss submit --dry-run --timeout 2 -- h"), "")
 
 
-def a_new_command_in_another_directory_warns() -> None:
-    connect(Scheduler())
-    err("mkdir other && dtss schedule add s --every 1d -- ls")
-    err("dtss schedule add strict --strict --allow no_worker --every 1d -- ls")
-    for arguments in ("s --strict", "strict"):
-        has(err(f"cd other; dtss schedule edit {arguments} -- pwd", 1), "allow replaced_list")
-    has(err("cd other; dtss schedule edit s -- pwd"), "warning: ", f"--cwd '{os.getcwd()}'")
-
-
 def each_refuses_foreign_placeholders() -> None:
     connect(Scheduler())
     each = "dtss submit --dry-run --each a b --"
