@@ -14,8 +14,8 @@
 #include "common/place.h"
 #include "common/token_secret.h"
 #include "dtss/client/again.h"
+#include "dtss/client/refusal.h"
 #include "dtss/files/files.h"
-#include "dtss/output/warn.h"
 #include "dtss/spec/shared.h"
 #include "dtss/view/view.h"
 
@@ -47,15 +47,16 @@ int caller_absolute(json_t *task, const char *cwd, const char *here)
 static int caller_here(struct cli *cli, const char *here)
 {
 	struct place place;
-	json_t *name = here ? json_string(here) : NULL; /* NULL: JSON cannot carry it, and it runs in a fresh one */
+	json_t *name;
 
-	if (!name || place_of(".", &place) < 0) {
-		json_decref(name);
-		return warn_request(
-			cli->task, DTSS_WARNING_LEFT_FILES,
-			"the current directory is inaccessible or its path is not UTF-8, so the command will run in "
-			"a temporary directory, and the files that it writes there will be deleted; use --cwd DIR");
-	}
+	if (!here || place_of(".", &place) < 0)
+		return 0; /* The caller cannot use this directory either, so a temporary one lacks nothing. */
+	name = json_string(here);
+	if (!name)
+		return refuse_request(
+			cli->task, REFUSE_ALWAYS,
+			"the path of the current directory is not valid UTF-8; use --cwd DIR, or --cwd '' for "
+			"a temporary directory");
 	if (caller_set(cli, "here", name) != 0 ||
 	    caller_set(cli, "here_boot", json_integer((json_int_t)place.boot)) != 0)
 		return -1;

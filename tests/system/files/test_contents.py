@@ -210,6 +210,11 @@ def test_an_uploaded_link_without_its_target_is_refused(api: Client, site: Insta
     assert 'the link "d/lock"' in api.dtss("submit", "--upload", "d/lock", "true", status=1)
 
 
+def test_a_wildcard_matches_a_character_of_several_bytes(api: Client, site: Installation) -> None:
+    (site.path / "café").touch()
+    assert api.dtss("run", "-n", "--upload", "caf?", "--", "ls") == "café\n"
+
+
 def test_modification_times_are_preserved_but_identify_nothing(api, site, storage):
     source, flow = site.path / "source", site.path / "w.yaml"
     source.write_text("same")

@@ -175,3 +175,10 @@ def test_the_worker_keeps_them_for_a_week_within_its_limit(site: Installation, s
     until(lambda: set(first.parent.iterdir()) == {foreign, second, third}, "the oldest directories are removed")
     newest = leave(2 * MIB)
     until(lambda: set(first.parent.iterdir()) == {foreign, newest}, "only the newest directory is left")
+
+
+def test_a_command_is_not_moved_to_a_temporary_directory_unasked(api: Client, site: Installation) -> None:
+    here = site.path / os.fsdecode(b"\xff")
+    here.mkdir()
+    _, error = site.spawn("dtss", "--url", api.member.url, "submit", "--", "touch", "out", cwd=here).finish(1)
+    assert "use --cwd DIR" in error and api.get("/tasks")["tasks"] == []
