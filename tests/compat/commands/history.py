@@ -201,7 +201,8 @@ class History:
             dtss apply --project shop etl.yaml
             export DTSS_TOKEN=$(cat alice.token)
             dtss schedule add backup --cron '30 5 * * *' --tz UTC --tag cron --cwd / --retries 2 -- backup --all
-            dtss schedule add deploy --on-signal released --tag cron --cwd / --queue web -- ./deploy
+            dtss schedule add deploy --on-signal released --tag cron --cwd / --queue web \\
+                --allow misplaced_argument -- ./deploy
             dtss schedule add digest --cron '0 12 * * *' --tz America/New_York --tag cron --cwd / -- digest
             dtss schedule pause digest
         """)

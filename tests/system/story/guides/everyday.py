@@ -165,18 +165,20 @@ def habits(t: Terminal) -> None:
 def missing_programs(t: Terminal) -> None:
     t.expect(f"{UP} && mkdir sub && cd sub && touch alert")
     add, edit = "dtss schedule add s --every 1d", "dtss schedule edit s"
-    has(t.expect(f"{add} --strict -- ./bakup", status=1).err, '"./bakup" will run in')
-    for command in (f"{add} -- ./typo", f"{edit} -- sh -c './typo x'", f"{edit} --notify-run ./typo -- true",
+    has(t.expect(f"{add} -- ./bakup", status=1).err, '"./bakup" will run in')
+    t.expect(f"{add} -- true")
+    for command in (f"{edit} -- ./typo", f"{edit} -- sh -c './typo x'", f"{edit} --notify-run ./typo -- true",
                     "dtss submit --hold --notify-run './typo x' true",
                     "echo true | dtss submit --hold --notify-run ./typo --lines -"):
-        has(t.run(command).err, "warning:", '"./typo', f"will run in {Path.cwd()}/sub,")
+        has(t.expect(command, status=1).err, '"./typo', f"will run in {Path.cwd()}/sub,")
     for options in ("--notify-run ./alert -- ./alert", "-- sh -c 'make && ./built'",
                     "--allow no_worker --on other --cwd / -- ./remote"):
         same(t.expect(f"{edit} {options}").err, "")
     Path("sub/tab").write_text(f"HOME={Path.cwd()}\n0 0 29 2 * ./job\n")
-    has(t.run("dtss schedule import tab").err, "warning:", f'"./job" will run in {Path.cwd()},')
-    edit = "touch ../job && dtss schedule edit $(dtss schedule ls | cut -f 1 | grep ^job) --notify-run"
-    has(t.run(f"{edit} ./alert").err, "warning:", f'"./alert" will run in {Path.cwd()},')
+    has(t.expect("dtss schedule import tab", status=1).err, f'"./job" will run in {Path.cwd()},')
+    t.expect("touch ../job && dtss schedule import tab")
+    edit = "dtss schedule edit $(dtss schedule ls | cut -f 1 | grep ^job) --notify-run"
+    has(t.expect(f"{edit} ./alert", status=1).err, f'"./alert" will run in {Path.cwd()},')
     same(t.expect(f"""{edit} "'$PWD/alert'" """).err, "")
 
 

@@ -160,7 +160,8 @@ def escaping(site: Installation) -> None:
         "ls --columns command", "ls --json", "ls --jsonl", "show --json 1",
         'schedule add "$N" --cron "0 0 29 2 *" --queue "$N" -- "$N"',
         'schedule edit "$N" --priority 1', 'schedule show "$N"', "schedule ls", 'schedule import "$N"',
-        'schedule import --tz UTC "$N.tab"', 'schedule add "$N.w" --cron "0 0 29 2 *" -f flow.json',
+        'schedule import --tz UTC "$N.tab"', 'schedule import --allow misplaced_argument --tz UTC "$N.tab"',
+        'schedule add "$N.w" --cron "0 0 29 2 *" -f flow.json',
         'schedule fire "$N.w"', 'cron next "$N"', 'ls "$N"', 'ls --limit "$N"', '"$N"', 'drain "$N"',
     ):
         shown = on_terminal(site, "dtss " + command)
