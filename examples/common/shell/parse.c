@@ -9,6 +9,7 @@
 
 #define LENGTH(array) (sizeof(array) / sizeof((array)[0]))
 #define DEPTH_MAX 100
+#define PARTS_MAX 2048
 #define DOCUMENTS_MAX 16 /* here-documents that begin on one line */
 #define DELIMITER_MAX 128
 #define WORD_ENDS " \t\n;&|()<>"
@@ -121,6 +122,7 @@ static void add_part(struct parser *p, enum shell_part_kind kind, size_t start, 
 		return;
 	}
 	parts->items = items;
+	require(p, parts->count < PARTS_MAX);
 	items[parts->count++] = (struct shell_part){ .kind = kind, .start = start, .end = end, .depth = p->depth };
 }
 
@@ -191,8 +193,7 @@ static void parse_substituted(struct parser *p)
 	parse_list(p);
 	p->in_substitution--;
 	p->in_condition = in_condition;
-	if (!only_reads_file)
-		add_part(p, SHELL_UNTESTED, start, p->at);
+	add_part(p, only_reads_file ? SHELL_TESTED : SHELL_UNTESTED, start, p->at); /* $(<FILE) allows no addition. */
 }
 
 /* The shell removes some backslashes before it parses the commands, so the text with such a backslash is not examined. */

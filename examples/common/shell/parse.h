@@ -39,7 +39,7 @@ struct shell_parts {
 
 /*
  * Fills in the parts, whose items the caller must free in any case. Returns 0, ENOMEM, or EINVAL if the script has unknown or
- * wrong syntax, or is nested more than 100 levels deep.
+ * wrong syntax, more than 100 levels of nesting, or more than 2048 parts.
  */
 int shell_parse(const char *script, struct shell_parts *ret_parts);
 
