@@ -360,7 +360,7 @@ json_t *jobs_task(const struct jobs *jobs, size_t i)
 		task = json_loadb(jobs->lines[i].text, jobs->lines[i].len, 0, NULL);
 	else if ((task = json_copy(jobs->options)))
 		rc = json_object_set_new(task, "argv", json_pack("[s,s,s]", "/bin/sh", "-c", jobs->lines[i].text)) ||
-		     json_task_bypass_entrypoint(task);
+		     json_object_set_new(task, "checked_shell", json_true()) || json_task_bypass_entrypoint(task);
 	if (!jobs->options && json_is_object(task))
 		rc = take_warning_options(task, jobs->cli->task) || take_shared(task, jobs->cli) ||
 		     caller_umask(jobs->cli, task);
