@@ -49,7 +49,7 @@ static long long capacity(const json_t *worker, const char *resource)
 	return json_integer_value(json_object_get(json_object_get(worker, "resources"), resource));
 }
 
-static int is_usable(const json_t *worker)
+int node_is_usable(const json_t *worker)
 {
 	return strcmp(task_text(worker, "status"), "offline") != 0 &&
 	       !json_is_true(json_object_get(worker, "draining")) &&
@@ -74,7 +74,7 @@ static const char *const *state_of(const json_t *worker)
 		return unknown;
 	if (strcmp(task_text(worker, "status"), "offline") == 0)
 		return down;
-	if (!is_usable(worker))
+	if (!node_is_usable(worker))
 		return leased > 0 ? draining : drained;
 	if (leased > 0)
 		return is_full ? allocated : mixed;
@@ -194,10 +194,10 @@ static void row_add(struct node_row *row, const json_t *worker)
 	if (task_number(worker, "leased") > 0)
 		row->nodes[ALLOCATED]++;
 	else
-		row->nodes[is_usable(worker) ? IDLE : OTHER]++;
+		row->nodes[node_is_usable(worker) ? IDLE : OTHER]++;
 	row->nodes[TOTAL]++;
 	row->cpus[ALLOCATED] += allocated;
-	row->cpus[is_usable(worker) ? IDLE : OTHER] += cpus - allocated;
+	row->cpus[node_is_usable(worker) ? IDLE : OTHER] += cpus - allocated;
 	row->cpus[TOTAL] += cpus;
 }
 

@@ -21,6 +21,8 @@ struct node_rows {
 
 extern const struct slurm_column node_columns[];
 
+/* Returns 1 if the worker takes new jobs. */
+int node_is_usable(const json_t *worker);
 /* Returns a value of a struct node_row. */
 const char *field_for_nodes(const void *row, int field);
 /*

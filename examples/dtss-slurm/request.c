@@ -9,6 +9,7 @@
 #include "common/rfc3339.h"
 #include "common/shared_env.h"
 #include "dtss-slurm/jobs.h"
+#include "dtss-slurm/nodes.h"
 
 #define ONE_NODE "a job runs on one machine"
 #define SYSTEM_PATH "/usr/local/bin:/usr/bin:/bin"
@@ -275,7 +276,7 @@ static void enforce_exclusion(json_t *task)
 		if (!is_excluded(worker)) {
 			other = task_text(worker, "name");
 			others++;
-		} else if (strcmp(task_text(worker, "status"), "online") == 0) {
+		} else if (node_is_usable(worker)) {
 			excluded = task_text(worker, "name");
 		}
 	}

@@ -32,6 +32,7 @@ void etl_setup(void)
 		etl_tasks[i].after = etl_tasks[i].after_count > 0 ? &after[i != ETL_LOAD] : NULL;
 	}
 	etl_tasks[ETL_ROLLBACK].after_when = &notok;
+	etl_tasks[ETL_ROLLBACK].allow = DTSS_WARNING_BIT(DTSS_WARNING_MISSED_FAILURE);
 	etl_tasks[ETL_FINALLY].after_group = "etl";
 	etl_put(DTSS_OVERLAP_SKIP, ETL_TASKS);
 }

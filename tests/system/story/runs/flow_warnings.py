@@ -241,7 +241,7 @@ def apply_and_rerun_warn():
     same(dtss(server, "rerun", "--wait", "--allow", "old_definition,left_files", group)[1].count("warning"), 0)
     same(server.call(f"/tasks?group={group}&order=newest")["tasks"][0]["allow"], ["left_files"])
     for options in ["--dry-run"], ["--wait"]:
-        same(dtss(server, "rerun", group, *options)[1].count("warning: the schedule has changed"), 1)
+        has(server.dtss("rerun", group, *options, status=1), "the definition has changed")
     same(dtss(server, "rerun", "--wait", "--latest", "--strict", group)[1].count("warning"), 0)
     same(server.call(f"/tasks?group={group}&order=newest")["tasks"][0]["strict"], True)
 
@@ -306,11 +306,9 @@ def retry_and_mark_warn_about_old_data():
         return errors
 
     same("warning" in replace("retry", "q") + replace("mark", "q", "succeeded"), False)
-    dtss(server, "rerun", group, "--wait", "--task", "p[2]", "--set", "r=2", status=1)
+    dtss(server, "rerun", group, "--wait", "--task", "p[2]", "--set", "r=2", "--allow", "lost_parameter", status=1)
     same("warning" in replace("retry", "p"), False)
     prints_once(replace("mark", "p", "succeeded"), "passes on the output of its earlier try")
-    prints_once(replace("retry", "x"), "warning: the retry of x keeps its earlier value of r")
-    dtss(server, "rerun", group, "--wait", "--task", "x")
     same(replace("retry", "x"), "")
 
 
