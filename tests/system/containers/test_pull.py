@@ -97,9 +97,9 @@ def test_two_workers_do_not_run_their_own_copies_of_the_latest_image(cluster, en
     assert run(cluster, image, "--pull", "always").stdout == "first\n"
     registry.push("moving", "latest", "second")
     cluster.start_agent("b", "--container-engine", engine.url)
+    assert run(cluster, image, "--on", "b").stdout == "first\n"
     refused = run(cluster, image)
     assert refused.returncode != 0 and refused.stdout == "" and "--pull always" in refused.stderr
-    assert run(cluster, image, "--on", "a").stdout == "first\n"
     assert run(cluster, image, "--allow", "literal_value").stdout == "first\n"
     assert run(cluster, image, "--pull", "always").stdout == "second\n"
 
