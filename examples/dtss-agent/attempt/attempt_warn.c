@@ -77,7 +77,11 @@ static void check_output(struct attempt *a)
 {
 	const uint32_t secret = a->streams[0].mask.found;
 
-	if (secret && !a->spawn.one_output && !a->files.is_condition)
+	if (a->spawn.one_output || a->files.is_condition)
+		return;
+	if (stream_lost(&a->streams[0]) > 0)
+		warnings_add(&a->warnings, NULL, DTSS_WARNING_MASKED_OUTPUT, "");
+	else if (secret)
 		warnings_add(&a->warnings, NULL, DTSS_WARNING_MASKED_OUTPUT, a->secrets.all[secret - 1].name);
 }
 

@@ -37,6 +37,8 @@ struct collection {
 	json_t *names;          /* the subdirectories that the tasks of a run have taken */
 	const json_t *patterns; /* of the current task */
 	int has_succeeded;      /* 1: the current task has succeeded. A marked array still has failed indices. */
+	int may_fail;           /* 1: it has allow_failure, or the user has chosen its attempt. */
+	int is_partial;         /* 1: some files are missing, unfinished or outdated. */
 	size_t files, conflicts;
 	int failed;
 	int has_earlier; /* 1: the user has been told of an earlier attempt with artifacts. */
@@ -191,6 +193,7 @@ static const struct index_task *collect_index(struct collection *c, const struct
 	const struct index_task *chosen = newest, *at;
 	const size_t before = c->files;
 	char path[SUBDIR_SIZE];
+	int is_unfinished;
 
 	for (at = newest; at < end && at->index == newest->index; at++)
 		if (at->state == DTSS_TASK_SUCCEEDED && chosen->state != DTSS_TASK_SUCCEEDED)
@@ -201,6 +204,8 @@ static const struct index_task *collect_index(struct collection *c, const struct
 		say(EARLIER_TRY, newest->id, chosen->id);
 	else if (c->has_succeeded && chosen->state != DTSS_TASK_SUCCEEDED && c->files > before)
 		say(INCOMPLETE, chosen->id, dtss_task_state_name((uint32_t)chosen->state));
+	is_unfinished = chosen->state != DTSS_TASK_SUCCEEDED && (!c->has_succeeded || c->files > before);
+	c->is_partial |= chosen != newest || (is_unfinished && !c->may_fail);
 	return at;
 }
 
@@ -241,7 +246,7 @@ static void collect_indices(struct collection *c, long long array, const char *s
 			    pages_each(&selection, PAGES_OLDEST, note_index, &t) != 0 ||
 			    (call_ask_task(c->cli, &c->call, array) != 0 && !cells_is_plain_404(&c->call));
 		if (!c->failed)
-			indices_warn_removed(c->cli, array);
+			c->is_partial |= indices_warn_removed(c->cli, array);
 	}
 	if (t.count > 1)
 		qsort(t.all, t.count, sizeof *t.all, compare_indices);
@@ -252,18 +257,27 @@ static void collect_indices(struct collection *c, long long array, const char *s
 	free(t.all);
 }
 
+/* Returns 1 if the task has not done its work. A branch that was not taken had none. */
+static int lacks_files(const json_t *task)
+{
+	if (has_succeeded(task) || task_is_left_out(task) || group_is_unused_handler(task))
+		return 0;
+	return strcmp(task_text(task, "state"), "skipped") != 0 || !json_object_get(task, "after_when");
+}
+
 static void collect(struct collection *c, const json_t *task, const char *subdir)
 {
 	const long long id = task_number(task, "id"), retry = task_number(task, "retried_by");
-	const size_t before = c->files;
+	const int has_retried_indices = retry > 0 && task_is_array(task); /* collect_index() judges those. */
 
+	c->may_fail = c->cli->attempt || (task_is_final(task) && json_is_true(json_object_get(task, "allow_failure")));
+	c->is_partial |= lacks_files(task) && !c->may_fail && !has_retried_indices;
 	c->patterns = json_object_get(task, "artifacts");
 	c->has_succeeded = has_succeeded(task);
 	(task_is_array(task) ? collect_indices : collect_one)(c, id, subdir);
 	if (retry > 0 && !subdir[0]) /* For a run, the try was chosen on purpose. */
 		say("task %lld was retried as task %lld; see dtss artifacts %lld", id, retry, retry);
-	else if (!has_succeeded(task) && !task_is_left_out(task) &&
-		 (c->files > before || json_object_get(task, "started_at")))
+	else if (lacks_files(task) && (subdir[0] || json_object_get(task, "started_at") || c->files > 0))
 		say(INCOMPLETE, id, task_text(task, "state"));
 }
 
@@ -284,6 +298,7 @@ static void collect_newest(struct collection *c, const json_t *newest, const cha
 		c->failed = 1;
 	} else if (task && has_succeeded(task) && !is_covered) {
 		say(EARLIER_TRY, (long long)task_number(newest, "id"), (long long)task_number(task, "id"));
+		c->is_partial = 1;
 		collect(c, task, subdir);
 	} else {
 		collect(c, newest, subdir);
@@ -348,7 +363,7 @@ static int collect_run(struct collection *c, const char *run)
 	(void)filter_set(c->cli, "group", run);
 	if (collect_members(c) != 0 || (c->files == 0 && group_check(c->cli, run) != 0))
 		return -1;
-	group_warn_removed(c->cli, 0);
+	c->is_partial |= group_warn_removed(c->cli, 0);
 	return 0;
 }
 
@@ -463,7 +478,7 @@ static int finish(struct collection *c)
 	courier_fini(&c->transfer.courier);
 	call_fini(&c->call);
 	json_decref(c->names);
-	return c->failed || c->conflicts > 0 ? -1 : 0;
+	return c->failed || c->conflicts > 0 || (c->is_partial && c->cli->to) ? -1 : 0;
 }
 
 int command_artifacts(struct cli *cli)
@@ -508,6 +523,8 @@ int command_artifacts(struct cli *cli)
 	}
 	if (c.conflicts > 0 && !cli->force)
 		say("your files were kept; add --force to replace them, or choose another directory");
+	if (c.is_partial && cli->to && !c.failed)
+		say("the download is incomplete or outdated; to accept what a task has stored, give its ID and --attempt");
 	return finish(&c) == 0 ? CLI_OK : CLI_FAILED;
 }
 

@@ -132,25 +132,43 @@ static ssize_t follow_write(struct follow *f, size_t len)
 	return -1;
 }
 
+int follow_has_output(const struct follow *f)
+{
+	return f->len > 0 || hold_is_releasing(&f->hold);
+}
+
+/* Makes one write, of the held bytes if there are any. Returns 0, or -1 with errno. */
+static int follow_write_next(struct follow *f)
+{
+	ssize_t n;
+
+	if (hold_is_releasing(&f->hold))
+		return hold_release(&f->hold, f->fd);
+	n = follow_write(f, f->len < SINK_WRITE_MAX ? f->len : SINK_WRITE_MAX);
+	if (n < 0)
+		return -1;
+	f->at += (size_t)n;
+	f->len -= (size_t)n;
+	return 0;
+}
+
 int follow_flush(struct follow *f)
 {
 	struct pollfd room = { f->fd, POLLOUT, 0 };
 
-	while (f->len > 0 && poll(&room, 1, 0) == 1) {
-		ssize_t n = follow_write(f, f->len < SINK_WRITE_MAX ? f->len : SINK_WRITE_MAX);
-
-		if (n < 0 && (errno == EINTR || errno == EAGAIN))
+	if (f->len > 0 && hold_add(&f->hold, f->buf + f->at, f->len))
+		f->len = 0;
+	while (follow_has_output(f) && poll(&room, 1, 0) == 1) {
+		if (follow_write_next(f) == 0)
+			continue;
+		if (errno == EINTR || errno == EAGAIN)
 			return 0;
-		if (n < 0) {
-			if (errno != EPIPE)
-				say("cannot write the task's output: %s", strerror(errno));
-			f->deaf = 1;
-			n = (ssize_t)f->len;
-		}
-		f->at += (size_t)n;
-		f->len -= (size_t)n;
-		if (f->deaf)
-			return -1;
+		if (errno != EPIPE)
+			say("cannot write the task's output: %s", strerror(errno));
+		f->deaf = 1;
+		f->len = 0;
+		hold_clear(&f->hold);
+		return -1;
 	}
 	if (f->len == 0 && f->paused) {
 		f->paused = 0;

@@ -3,6 +3,7 @@
 #define DTSS_FOLLOW_H
 
 #include "dtss/base/cli.h"
+#include "dtss/follow/hold.h"
 
 struct records;
 
@@ -15,6 +16,7 @@ struct records;
  * where it was when the scheduler comes back.
  *
  *	curl ──► follow_receive() ──► buf ──► follow_flush() ──► fd
+ *	              │                          └──► hold ──────┘
  *	              └── buf is not empty: pause, curl keeps it
  */
 struct follow {
@@ -31,7 +33,9 @@ struct follow {
 	CURL *easy;              /* NULL: no request is under way */
 	char error[CURL_ERROR_SIZE];
 	int paused;
-	uint64_t taken; /* bytes of this attempt */
+	uint64_t taken;   /* bytes of this attempt */
+	uint64_t missing; /* bytes of this attempt that were left out */
+	struct hold hold;
 	size_t at;
 	size_t len;
 	char buf[FOLLOW_NOTICE_MAX + CURL_MAX_WRITE_SIZE];
@@ -42,6 +46,8 @@ int follow_begin(struct follow *f, const struct cli *cli, CURLM *multi, const ch
 /* Its request is over. NULL: the stream has ended; or why it must begin again. */
 const char *follow_done(struct follow *f, const struct cli *cli, CURLM *multi, CURLcode result);
 void follow_end(struct follow *f, CURLM *multi);
+/* Returns 1 if bytes are waiting for room in fd. */
+int follow_has_output(const struct follow *f);
 /* Writes as much as there is room for. 0, or -1, once: nobody reads it. */
 int follow_flush(struct follow *f);
 

@@ -7,6 +7,9 @@
 /*
  * Our standard input, on its way to a task. It is read when the scheduler has taken what was read before, so a program that
  * writes to dtss waits as it would for the command itself.
+ *
+ * The first chunk is only a copy. It is consumed, and more is sent, once the scheduler reports that the command has read from it.
+ * A command that does not read therefore leaves the input to the caller.
  */
 struct input {
 	int open;    /* there may be more */
@@ -14,22 +17,26 @@ struct input {
 	int waiting; /* for the answer to buf */
 	char *buf;   /* INPUT_CHUNK_MAX bytes */
 	size_t len;
-	uint64_t offset;     /* of the first of them */
-	uint64_t resume_ms;  /* not before */
-	unsigned pause_ms;   /* the last one; 0: the scheduler is there */
-	json_int_t existing; /* the task to warn about, or 0 */
-	const json_t *task;  /* It may allow that warning. */
+	uint64_t offset;    /* of the first of them */
+	uint64_t resume_ms; /* not before */
+	unsigned pause_ms;  /* the last one; 0: the scheduler is there */
+	size_t peeked;      /* bytes of the first chunk that have not been consumed */
+	int is_existing;    /* 1: the key named an existing task. */
+	int is_callers;     /* see input_belongs_to_caller() */
+	char *first;        /* a copy of the first chunk; NULL: there was none yet */
+	size_t first_len;
+	int first_is_all;
 	struct call call;
 };
 
 /* Looks what standard input is, reads what is there already, and says in cli->task that there is some. A terminal, an empty
  * file and -n are no input. 0, or -1, which was told. */
 int input_open(struct cli *cli, struct input *in);
-/* For commands that do not forward standard input. It reads nothing, so that a surrounding loop keeps its input.
- * Returns as warn_request() does. */
-int input_warn_ignored(const json_t *task);
-/* The key named an existing task. Warns once there is input, which is still sent because it may continue the task's. */
-void input_for_existing(struct input *in, json_int_t id);
+/*
+ * Call it when the task has finished and no request is in flight. It consumes the first chunk if the command has read from it.
+ * Returns 0, or -1 after printing an error if the key named a task that has other input.
+ */
+int input_finish(const struct cli *cli, struct input *in, json_int_t id);
 void input_close(struct input *in, CURLM *multi);
 /* Abandons the request in flight. The next step sends the same bytes again. */
 void input_abandon(struct input *in, CURLM *multi);

@@ -2,6 +2,7 @@
 #include "dtss/follow/watch_impl.h"
 
 #include <errno.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -9,9 +10,10 @@
 #include <unistd.h>
 #include <dtss.h>
 #include "common/os/signals.h"
+#include "dtss/base/interrupt.h"
 #include "dtss/follow/input.h"
+#include "dtss/output/data.h"
 #include "dtss/output/records.h"
-#include "dtss/output/warn.h"
 #include "dtss/view/view.h"
 
 uint64_t watch_ms(void)
@@ -82,7 +84,7 @@ void watch_abandon(struct watch *w)
 	probe_end(&w->probe, w->multi);
 	for (size_t i = 0; i < w->follow_count; i++) {
 		if (w->follows[i].easy && w->follows[i].gap_counted)
-			w->left_out += w->follows[i].left_out;
+			w->follows[i].missing += w->follows[i].left_out;
 		follow_end(&w->follows[i], w->multi);
 	}
 	if (w->plan->input)
@@ -103,7 +105,7 @@ static void watch_wait(struct watch *w, int ms)
 	if (w->signals >= 0)
 		fds[count++] = (struct curl_waitfd){ w->signals, CURL_WAIT_POLLIN, 0 };
 	for (size_t i = 0; i < w->follow_count; i++)
-		if (w->follows[i].len > 0)
+		if (follow_has_output(&w->follows[i]))
 			fds[count++] = (struct curl_waitfd){ w->follows[i].fd, CURL_WAIT_POLLOUT, 0 };
 	/* After a failure, everything is checked all the same. */
 	(void)curl_multi_poll(w->multi, fds, count, ms < probe_ms ? ms : probe_ms, NULL);
@@ -148,7 +150,7 @@ static void watch_step(struct watch *w)
 			struct follow *f = owner;
 			const char *reason = follow_done(f, w->cli, w->multi, result);
 
-			w->left_out += f->left_out;
+			f->missing += f->left_out;
 			if (f->ended && f->live && !w->apart_ms)
 				w->apart_ms = watch_ms() + FOLLOW_APART_MS;
 			w->over |= f->refused;
@@ -202,12 +204,67 @@ static void watch_close(struct watch *w)
 {
 	watch_abandon(w);
 	call_fini(&w->call);
+	hold_clear(&w->follows[0].hold);
 	if (w->plan->input)
 		input_close(w->plan->input, w->multi);
 	if (w->multi)
 		(void)curl_multi_cleanup(w->multi);
 	if (w->signals >= 0)
 		signals_close(w->signals);
+}
+
+/* Prints the held output of the last attempt. A signal ends the wait for its reader. Returns 0, or -1 if bytes remain. */
+static int watch_release(struct watch *w)
+{
+	struct follow *out = &w->follows[0];
+	struct pollfd fds[] = { { out->fd, POLLOUT, 0 }, { w->signals, POLLIN, 0 } };
+
+	out->hold.is_on = 0;
+	while (hold_is_releasing(&out->hold)) {
+		w->deaf |= follow_flush(out) != 0;
+		if (hold_is_releasing(&out->hold) && poll(fds, LENGTH(fds), -1) > 0 && fds[1].revents) {
+			interrupt_note(signals_read(w->signals));
+			say("interrupted; dtss logs %lld has the task's output", (long long)w->id);
+			return -1;
+		}
+	}
+	return 0;
+}
+
+/* A completed step is skipped in later attempts, so its output may be among the discarded bytes. */
+static int watch_may_lack_steps(const struct watch *w)
+{
+	struct call call = { .reached = 1 };
+	char path[64];
+	int may_lack;
+
+	if (!w->follows[0].hold.has_lost || strcmp(task_text(w->task, "state"), "succeeded") != 0)
+		return 0;
+	snprintf(path, sizeof path, "/tasks/%lld/steps", (long long)w->id);
+	may_lack = call_persist(w->cli, &call, "GET", path, NULL) != 0 ||
+		   json_array_size(json_object_get(call.json, "steps")) > 0;
+	call_fini(&call);
+	return may_lack;
+}
+
+/* Returns 1 after printing an error if standard output is not exactly that of the last attempt. */
+static int watch_has_wrong_data(const struct watch *w)
+{
+	if (!(w->plan->streams & WATCH_STDOUT) || !data_is_expected_of(w->task))
+		return 0;
+	if (w->has_earlier_output)
+		say("standard output also contains that of an earlier attempt; dtss logs %lld has only the last one's",
+		    (long long)w->id);
+	else if (w->follows[0].missing > 0)
+		say("standard output is incomplete; raise --output-max, or let the command write to a file");
+	else if (data_is_altered(w->task))
+		say(DATA_ALTERED, (long long)w->id);
+	else if (watch_may_lack_steps(w))
+		say("standard output may lack that of steps which an earlier attempt ran; use dtss step --keep, "
+		    "or let the steps write to files");
+	else
+		return 0;
+	return 1;
 }
 
 json_t *watch_task(struct cli *cli, const struct watch_plan *plan)
@@ -219,6 +276,8 @@ json_t *watch_task(struct cli *cli, const struct watch_plan *plan)
 			   .attempt = plan->attempt,
 			   .explain_ms = UINT64_MAX,
 			   .signals = -1 };
+	uint64_t missing;
+	int is_wrong;
 
 	fflush(stdout);
 	w.over = watch_open(&w) != 0;
@@ -227,21 +286,18 @@ json_t *watch_task(struct cli *cli, const struct watch_plan *plan)
 		watch_step(&w);
 		watch_signals(&w);
 	}
+	watch_abandon(&w);
+	is_wrong = watch_release(&w) != 0;
+	if (plan->input && w.task && !w.leaving)
+		is_wrong |= input_finish(cli, plan->input, w.id) != 0;
 	watch_close(&w);
 	if (w.deaf && signal(SIGPIPE, SIG_DFL) != SIG_ERR)
 		(void)raise(SIGPIPE);
-	if (w.left_out)
+	missing = w.follows[0].missing + w.follows[1].missing;
+	if (missing > 0)
 		say("task %lld: output truncated: %llu bytes are missing from the middle", (long long)w.id,
-		    (unsigned long long)w.left_out);
-	/* A terminal, or a log of both streams, shows where each attempt ends. A failure needs no warning. */
-	if (plan->body && w.has_earlier_output && w.follows[0].taken > 0 && !cli->terminal &&
-	    !json_object_get(cli->task, "one_output") && strcmp(task_text(w.task, "state"), "succeeded") == 0 &&
-	    warn_request(
-		    cli->task, DTSS_WARNING_MIXED_OUTPUT,
-		    "standard output also contains that of failed attempts; dtss logs %lld has only the last one's",
-		    (long long)w.id) != 0) {
-		json_decref(w.task);
-		return NULL;
-	}
+		    (unsigned long long)missing);
+	if (plan->ret_is_wrong && w.task)
+		*plan->ret_is_wrong |= is_wrong || watch_has_wrong_data(&w);
 	return w.task;
 }

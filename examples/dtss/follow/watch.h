@@ -20,6 +20,11 @@ struct watch_plan {
 	unsigned streams;        /* bits of enum watch_stream */
 	int to_stdout;           /* both streams */
 	struct input *input;     /* what the task reads; NULL: nothing */
+	/*
+	 * Unless it is NULL, it becomes 1, after an error message, if the printed standard output is data (see output/data.h) that is
+	 * partial, mixed or altered, or if it belongs to other input.
+	 */
+	int *ret_is_wrong;
 };
 
 /* The task as it was when it ended, which the caller owns; NULL: what went wrong was told. */

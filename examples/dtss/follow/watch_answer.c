@@ -6,6 +6,7 @@
 #include "dtss/client/members.h"
 #include "dtss/client/too_old.h"
 #include "dtss/follow/input.h"
+#include "dtss/output/data.h"
 #include "dtss/output/parting.h"
 #include "dtss/output/records.h"
 #include "dtss/view/deadlock.h"
@@ -64,7 +65,7 @@ int watch_all_ended(const struct watch *w)
 	size_t ended = 0;
 
 	for (size_t i = 0; i < w->follow_count; i++)
-		ended += w->follows[i].ended && w->follows[i].len == 0;
+		ended += w->follows[i].ended && !follow_has_output(&w->follows[i]);
 	return ended == w->follow_count;
 }
 
@@ -81,6 +82,30 @@ static void watch_attempt(struct watch *w, unsigned attempt, int ended)
 	}
 	w->attempt = attempt;
 	w->attempt_ended = ended;
+}
+
+/* Returns 1 if the next attempt is expected to replace the output of this one. A condition is an attempt too. */
+static int may_repeat(const json_t *task)
+{
+	return task_number(json_object_get(task, "retry"), "attempts_max") > 1 ||
+	       json_array_size(json_object_get(task, "attempts")) > 1 || json_object_get(task, "run_if") ||
+	       json_object_get(task, "run_unless");
+}
+
+/* Call it before the next attempt is followed. */
+static void watch_drop_output(struct watch *w, int has_snoozed)
+{
+	struct follow *out = &w->follows[0];
+
+	if (!out->hold.is_on) {
+		w->has_earlier_output |= !has_snoozed && out->taken > 0;
+		return;
+	}
+	out->missing = 0;
+	if (has_snoozed)
+		hold_clear(&out->hold);
+	else
+		hold_restart(&out->hold);
 }
 
 /* ---- questions and answers ---- */
@@ -159,7 +184,7 @@ static void watch_looked(struct watch *w)
 		w->over = 1;
 	} else {
 		w->explain_ms = !snoozed && tell_again(w->id, attempt) ? watch_ms() + EXPLAIN_MS : UINT64_MAX;
-		w->has_earlier_output |= !snoozed && w->follows[0].taken > 0;
+		watch_drop_output(w, snoozed);
 		watch_attempt(w, w->attempt + 1, 0);
 	}
 }
@@ -190,7 +215,8 @@ void watch_answered(struct watch *w)
 	if (question == ASK_SUBMIT) {
 		w->id = task_number(w->call.json, "id");
 		if (w->plan->input && w->call.status == 200 && !w->resubmits) /* A new task has the status 201. */
-			input_for_existing(w->plan->input, w->id);
+			w->plan->input->is_existing = 1;
+		w->follows[0].hold.is_on = data_is_expected_of(w->call.json) && may_repeat(w->call.json);
 		w->explain_ms = watch_ms() + EXPLAIN_MS;
 		w->deadlock = deadlock_check(w->cli, w->id) != 0;
 		if (w->deadlock)

@@ -50,10 +50,9 @@ struct watch {
 	uint64_t drain_ms;      /* until then what it had written is shown; 0: it has not ended */
 	uint64_t apart_ms;      /* when to look at the task because only one stream has ended; 0: not needed */
 	int resubmits;          /* A submission without a response may have created the task. */
-	int has_earlier_output; /* An attempt that was repeated has written to stdout. */
+	int has_earlier_output; /* The stdout of an attempt that was repeated has been printed. */
 	int over;
-	uint64_t left_out; /* bytes that came too late for */
-	json_t *task;      /* as it ended */
+	json_t *task; /* as it ended */
 };
 
 /* ---- watch.c ---- */

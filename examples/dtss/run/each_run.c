@@ -7,6 +7,7 @@
 #include "dtss/base/interrupt.h"
 #include "dtss/client/again.h"
 #include "dtss/files/files.h"
+#include "dtss/output/data.h"
 #include "dtss/output/live.h"
 #include "dtss/select/indices.h"
 #include "dtss/tasks/logs.h"
@@ -23,6 +24,8 @@ struct batch {
 	int status;         /* of the first index that failed */
 	int explained;
 	int is_truncated;
+	int is_altered;
+	int is_omitted; /* 1: no output is printed, although it is data. */
 };
 
 static volatile sig_atomic_t interrupted;
@@ -60,6 +63,7 @@ static int print_finished(struct batch *b)
 		if (rc < 0)
 			return -1;
 		b->is_truncated |= rc;
+		b->is_altered |= data_is_expected_of(b->call.json) && data_is_altered(b->call.json);
 		warnings_note(b->cli, b->call.json);
 		status = task_status(b->call.json, sentence, sizeof sentence);
 		if (status != CLI_OK)
@@ -101,6 +105,7 @@ static int follow_array(struct batch *b)
 {
 	const uint64_t begin_ms = clock_ms();
 	char sentence[SENTENCE_MAX];
+	int is_wrong;
 
 	b->id = task_number(b->array.json, "id");
 	if (deadlock_check(b->cli, b->id) != 0)
@@ -109,6 +114,7 @@ static int follow_array(struct batch *b)
 		say("the key belongs to a batch that was retried as task %lld, so its output is not printed; see dtss logs --array %lld",
 		    (long long)b->id, (long long)b->id);
 		b->printed = DTSS_ITEMS_MAX;
+		b->is_omitted = data_is_expected();
 	}
 	for (;;) {
 		const uint64_t waited_ms = clock_ms() - begin_ms, pause_ms = WAIT_MS_MIN + waited_ms / WAIT_COST;
@@ -128,7 +134,10 @@ static int follow_array(struct batch *b)
 	live_show("");
 	if (b->is_truncated)
 		say("standard output is incomplete; raise --output-max, or let the command write to files");
-	if ((task_status(b->array.json, sentence, sizeof sentence) != CLI_OK || b->is_truncated) && b->status == CLI_OK)
+	if (b->is_altered)
+		say(DATA_ALTERED, (long long)b->id);
+	is_wrong = b->is_truncated || b->is_altered || b->is_omitted;
+	if ((task_status(b->array.json, sentence, sizeof sentence) != CLI_OK || is_wrong) && b->status == CLI_OK)
 		b->status = CLI_NOT_RUN;
 	if (sentence[0])
 		say("task %lld: %s", (long long)b->id, sentence);

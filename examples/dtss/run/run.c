@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include "dtss/files/files.h"
 #include "dtss/follow/input.h"
+#include "dtss/follow/unused_input.h"
 #include "dtss/follow/watch.h"
 #include "dtss/run/complete.h"
 #include "dtss/run/each.h"
@@ -18,7 +19,7 @@ int command_run(struct cli *cli)
 {
 	struct watch_plan plan = { .attempt = 1, .streams = WATCH_STDOUT | WATCH_STDERR };
 	char sentence[SENTENCE_MAX], *body = NULL;
-	int status = CLI_NOT_RUN;
+	int status = CLI_NOT_RUN, is_wrong = 0;
 	struct input input = { 0 };
 	json_t *task = NULL;
 
@@ -30,11 +31,14 @@ int command_run(struct cli *cli)
 	    caller_output(cli) != 0)
 		return CLI_NOT_RUN;
 	if (json_object_get(cli->task, "items")) {
-		if ((cli->no_input || input_warn_ignored(cli->task) == 0) && task_complete(cli, &body) == 0)
+		if ((cli->no_input || unused_input_refuse(cli->task) == 0) && task_complete(cli, &body) == 0)
 			status = each_run(cli, body);
+		if (status == CLI_OK && !cli->no_input && unused_input_check(cli->task) != 0)
+			status = CLI_NOT_RUN;
 	} else if (input_open(cli, &input) == 0 && task_complete(cli, &body) == 0) {
 		plan.body = body;
 		plan.input = &input;
+		plan.ret_is_wrong = &is_wrong;
 		task = watch_task(cli, &plan);
 	}
 	if (task) {
@@ -48,7 +52,7 @@ int command_run(struct cli *cli)
 		if (sentence[0])
 			say("task %lld: %s", (long long)task_number(task, "id"), sentence);
 		warnings_note(cli, task);
-		if (artifacts_copy_back(cli, task) != 0 && status == CLI_OK)
+		if ((artifacts_copy_back(cli, task) != 0 || is_wrong) && status == CLI_OK)
 			status = CLI_NOT_RUN;
 	}
 	json_decref(task);

@@ -9,7 +9,7 @@
 #include "dtss/client/key.h"
 #include "dtss/client/too_old.h"
 #include "dtss/files/files.h"
-#include "dtss/follow/input.h"
+#include "dtss/follow/unused_input.h"
 #include "dtss/output/parting.h"
 #include "dtss/output/warn.h"
 #include "dtss/run/complete.h"
@@ -435,7 +435,8 @@ int command_submit(struct cli *cli)
 	struct call call = { 0 };
 	struct task_set set = { .since_ns = dtss_now().wall_ns };
 	const int has_command = submit_has_command(cli);
-	int status, ignores_input;
+	const int ignores_input = has_command && !cli->no_input;
+	int status;
 
 	if (has_command + (cli->file != NULL) + (cli->lines != NULL) != 1)
 		return options_refuse("dtss submit", "specify exactly one of a command, --file or --lines");
@@ -449,7 +450,7 @@ int command_submit(struct cli *cli)
 		return CLI_USAGE;
 	if (cli->dry_run)
 		return submit_dry_run(cli);
-	if (indices_after(cli) != 0 || (has_command && !cli->no_input && input_warn_ignored(cli->task) != 0))
+	if (indices_after(cli) != 0 || (ignores_input && unused_input_refuse(cli->task) != 0))
 		return CLI_FAILED;
 	cli->waited = cli->wait ? &set : NULL;
 	status = cli->on     ? submit_on_each(cli, &call) :
@@ -460,18 +461,14 @@ int command_submit(struct cli *cli)
 	    json_object_get(cli->task, "artifacts") &&
 	    !task_text(json_object_get(cli->task, "labels"), DTSS_LABEL_GROUP)[0])
 		say("without --group, the artifacts of each task expire by themselves, even while the other tasks run");
-	/* By now, the writer of a pipe has had time to start. A slower one is noticed after the wait. */
 	warn_accepted();
-	ignores_input = status == CLI_OK && has_command && !cli->no_input;
-	if (ignores_input)
-		(void)input_warn_ignored(cli->task);
 	if (status == CLI_OK)
 		(void)needs_check(cli);
 	if (set.count > 0 && cli->terminal && !has_command && !cli->json)
 		print_range(&set);
 	if (set.count > 0 && wait_for(cli, &set) != CLI_OK)
 		status = CLI_FAILED;
-	if (ignores_input && cli->wait)
-		(void)input_warn_ignored(cli->task);
+	if (status == CLI_OK && ignores_input && cli->wait && unused_input_check(cli->task) != 0)
+		status = CLI_FAILED;
 	return status;
 }

@@ -16,7 +16,7 @@
 #include "dtss/client/runs.h"
 #include "dtss/client/schedule_path.h"
 #include "dtss/files/files.h"
-#include "dtss/follow/input.h"
+#include "dtss/follow/unused_input.h"
 #include "dtss/output/warn.h"
 #include "dtss/run/complete.h"
 #include "dtss/run/mistakes.h"
@@ -475,15 +475,13 @@ int command_schedule_add(struct cli *cli)
 		return refuse_without_trigger(cli);
 	if (rc == 0 &&
 	    (schedule_bind(cli->schedule) != 0 || schedule_take_times(cli, cli->schedule) != 0 ||
-	     (!cli->file && input_warn_ignored(cli->task) != 0) || schedule_warn(cli, cli->schedule, 0) != 0))
+	     (!cli->file && unused_input_refuse(cli->task) != 0) || schedule_warn(cli, cli->schedule, 0) != 0))
 		rc = -1;
 	if (rc == 0 && (rc = schedule_put(cli, &call, cli->schedule, 1)) != 0 && call.status == 409 &&
 	    strcmp(task_text(call.json, "field"), "renamed_from") != 0)
 		advise_on_conflict(cli, task_text(cli->schedule, "name"));
 	if (rc == 0)
 		schedule_told(cli, call.json);
-	if (rc == 0 && !cli->file) /* By now, the writer of a pipe has had time to start. */
-		(void)input_warn_ignored(cli->task);
 	call_fini(&call);
 	return rc == 0 ? CLI_OK : CLI_FAILED;
 }

@@ -149,6 +149,7 @@ struct stored {
 	const struct cli *cli;
 	int with_indices;
 	json_int_t missing;
+	int lacks_indices;
 };
 
 static int count_stored(void *ctx, json_t *task)
@@ -157,12 +158,12 @@ static int count_stored(void *ctx, json_t *task)
 
 	s->missing -= !group_is_unused_handler(task); /* The group does not count those. */
 	if (s->with_indices && task_is_array(task))
-		indices_warn_removed(s->cli, task_number(task, "id"));
+		s->lacks_indices |= indices_warn_removed(s->cli, task_number(task, "id"));
 	return 0;
 }
 
 /* The counts are read first, so a task that joins meanwhile is not reported as missing. */
-void group_warn_removed(const struct cli *cli, int with_indices)
+int group_warn_removed(const struct cli *cli, int with_indices)
 {
 	const char *name = filter_value(cli, "group");
 	struct cli members = group_members(cli);
@@ -170,13 +171,15 @@ void group_warn_removed(const struct cli *cli, int with_indices)
 	char path[CALL_PATH_MAX];
 	const int rc = group_path(path, name, "") == 0 ? call_ask(cli, &call, "GET", path, NULL) : -1;
 	const json_int_t all = rc == 0 ? task_number(json_object_get(call.json, "tasks"), "all") : 0;
-	struct stored s = { &members, with_indices, all };
+	struct stored s = { &members, with_indices, all, 0 };
 
 	members.only_cell = NULL;
 	call_fini(&call);
-	if (pages_each(&members, PAGES_OLDEST, count_stored, &s) == 0 && s.missing > 0)
-		say("warning: the output is incomplete, because %lld of the %lld tasks of group %s were removed",
-		    (long long)s.missing, (long long)all, name);
+	if (pages_each(&members, PAGES_OLDEST, count_stored, &s) != 0 || s.missing <= 0)
+		return s.lacks_indices;
+	say("warning: the output is incomplete, because %lld of the %lld tasks of group %s were removed",
+	    (long long)s.missing, (long long)all, name);
+	return 1;
 }
 
 /* ---- last tasks ---- */

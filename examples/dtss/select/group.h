@@ -15,8 +15,9 @@ int group_lives(struct cli *cli, const char *name);
 
 /* Returns 0 if there is or was such a group, or -1: told. A run whose tasks were removed is an error. */
 int group_check(const struct cli *cli, const char *name);
-/* Prints a warning if a task that --group counts no longer exists, and with_indices also for the indices of its arrays. */
-void group_warn_removed(const struct cli *cli, int with_indices);
+/* Prints a warning if a task that --group counts no longer exists, and with_indices also for the indices of its arrays.
+ * Returns 1 if it has printed one. */
+int group_warn_removed(const struct cli *cli, int with_indices);
 
 /* A copy of cli whose filters match all tasks of --group, less indices and those that were retried. */
 struct cli group_members(const struct cli *cli);

@@ -54,29 +54,32 @@ static int count_index(void *count, json_t *task)
 	return 0;
 }
 
-void indices_warn_removed(const struct cli *cli, json_int_t array)
+int indices_warn_removed(const struct cli *cli, json_int_t array)
 {
 	struct cli selection = *cli;
 	struct call call = { .quiet = 1, .advisory = 1 };
 	int rc = call_ask_task(cli, &call, array);
 	const json_t *labels = json_object_get(call.json, "labels");
 	const json_int_t begun = task_number(json_object_get(call.json, "indices"), "begun");
+	int is_incomplete = rc != 0 && cells_is_plain_404(&call);
 	json_int_t count = 0;
 	char text[24];
 
 	snprintf(text, sizeof text, "%lld", (long long)array);
 	selection.filter_count = 0;
-	if (rc != 0 && cells_is_plain_404(&call)) {
+	if (is_incomplete) {
 		say("warning: the output may be incomplete, because array %s does not exist or was removed", text);
 	} else if (rc == 0 && !json_object_get(labels, DTSS_LABEL_CONTINUES) &&
 		   json_object_get(call.json, "started_at")) {
 		rc = filter_set(&selection, "array", text) ||
 		     pages_each(&selection, PAGES_OLDEST, count_index, &count) != 0;
-		if (rc == 0 && count < begun)
+		is_incomplete = rc == 0 && count < begun;
+		if (is_incomplete)
 			say("warning: the output is incomplete, because %lld of the %lld indices of array %s were removed",
 			    (long long)(begun - count), (long long)begun, text);
 	}
 	call_fini(&call);
+	return is_incomplete;
 }
 
 int indices_filter(struct cli *cli)

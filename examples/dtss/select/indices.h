@@ -20,8 +20,8 @@ int indices_seen(const json_t *task, struct task_set *ret_counts);
 int indices_filter(struct cli *cli);
 /* Returns 0 if the filter --array names an array, or -1: told. */
 int indices_check(const struct cli *cli);
-/* Prints a warning if the array, or an index task that it has created, no longer exists. */
-void indices_warn_removed(const struct cli *cli, json_int_t array);
+/* Prints a warning if the array, or an index task that it has created, no longer exists. Returns 1 if it has. */
+int indices_warn_removed(const struct cli *cli, json_int_t array);
 /* Prints the item and the outcome of an index that did not succeed. */
 void indices_report(const json_t *task);
 /* Does that for the first JOBS_TOLD_MAX failed indices, if the task is an array from --each. */

@@ -11,6 +11,7 @@
 #include "dtss/follow/follow.h"
 #include "dtss/follow/merge.h"
 #include "dtss/follow/watch.h"
+#include "dtss/output/data.h"
 #include "dtss/output/live.h"
 #include "dtss/output/records.h"
 #include "dtss/select/group.h"
@@ -23,7 +24,14 @@
 #define OFFSET_BEYOND_END (UINT64_C(1) << 52)
 #define LOG_PATH_MAX 128
 
-static int hinted; /* 1: hint_stderr() has printed its hint. */
+static int hinted;  /* 1: hint_stderr() has printed its hint. */
+static int has_gap; /* 1: tell_gap() has reported missing bytes since print_log() began. */
+
+/* Standard error and JSON records are logs, and so is everything that --new prints. */
+static int prints_data(const struct cli *cli)
+{
+	return data_is_expected() && !cli->from_stderr && !cli->json && !cli->new_tasks;
+}
 
 /* attempt 0 is the last one. */
 static void log_path(char path[LOG_PATH_MAX], json_int_t id, int is_stderr, uint64_t attempt)
@@ -47,6 +55,7 @@ static size_t tail_at(const char *text, size_t len, uint64_t lines)
 
 static void tell_gap(json_int_t id, uint64_t bytes)
 {
+	has_gap |= bytes > 0;
 	if (bytes > 0)
 		say("task %lld: output truncated: %llu bytes are missing from the middle", (long long)id,
 		    (unsigned long long)bytes);
@@ -171,18 +180,19 @@ static void tell_retries(const struct cli *cli, json_int_t array)
 	call_fini(&call);
 }
 
-/* Warns if the selected array or group has lost tasks, and returns status. */
+/* Reports it if the selected array or group has lost tasks. Returns the exit status. */
 static int check_stored(const struct cli *cli, int status)
 {
 	const char *array = filter_value(cli, "array");
+	int is_incomplete = 0;
 
 	if (status == CLI_OK && array) {
 		tell_retries(cli, atoll(array));
-		indices_warn_removed(cli, atoll(array));
+		is_incomplete = indices_warn_removed(cli, atoll(array));
 	} else if (status == CLI_OK && filter_value(cli, "group") && !filter_value(cli, "since")) {
-		group_warn_removed(cli, 1);
+		is_incomplete = group_warn_removed(cli, 1);
 	}
-	return status;
+	return is_incomplete && prints_data(cli) ? CLI_FAILED : status;
 }
 
 /* An array has no output of its own, so following it means following its indices. */
@@ -258,8 +268,10 @@ static int follow(struct cli *cli, struct call *call, json_int_t id)
 		.streams = cli->from_stderr ? WATCH_STDERR : WATCH_STDOUT | (cli->terminal ? WATCH_STDERR : 0),
 		.to_stdout = 1,
 	};
+	int is_wrong = 0;
 	json_t *end;
 
+	plan.ret_is_wrong = prints_data(cli) ? &is_wrong : NULL;
 	call->reached = cli->new_tasks;
 	if ((cli->new_tasks ? call_persist_task : call_ask_task)(cli, call, id) != 0)
 		return CLI_FAILED;
@@ -291,7 +303,7 @@ static int follow(struct cli *cli, struct call *call, json_int_t id)
 	else if (task_words(end)[0])
 		(void)hint_stderr(cli, id);
 	json_decref(end);
-	return end ? CLI_OK : CLI_FAILED;
+	return end && !is_wrong ? CLI_OK : CLI_FAILED;
 }
 
 /* Explains the empty output of a command that is still running or was killed. */
@@ -307,29 +319,55 @@ static void hint_buffering(const json_t *task)
 		    (long long)task_number(task, "id"), is_running ? "has no output yet" : "was killed without output");
 }
 
+/* Explains output that is empty, or that of a failure. */
+static void print_hints(const struct cli *cli, const json_t *task, size_t len)
+{
+	if ((len == 0 || task_words(task)[0]) && hint_stderr(cli, task_number(task, "id")))
+		return;
+	/* A group includes the indices of its arrays. */
+	if (len == 0 && !(json_object_get(cli->given, "group") && task_is_array(task)))
+		tell_elsewhere(task);
+	if (len == 0 && cli->operand_count == 1 && !cli->from_stderr && !cli->attempt)
+		hint_buffering(task);
+}
+
+/* Returns 1 if the printed output of the task is partial or altered. */
+static int is_wrong_data(const struct cli *cli, const json_t *task)
+{
+	const int is_last = !cli->attempt || cli->attempt == json_array_size(json_object_get(task, "attempts"));
+
+	if (!data_is_expected_of(task))
+		return 0;
+	if (!is_last || !data_is_altered(task))
+		return has_gap;
+	say(DATA_ALTERED, (long long)task_number(task, "id"));
+	return 1;
+}
+
 static int print_log(struct cli *cli, struct call *call, json_int_t id)
 {
+	const int must_be_whole = prints_data(cli) && !cli->tail;
 	uint64_t end;
 	size_t len = 0;
+	int needs_hints;
 
 	if (cli->json)
 		return call_ask_task(cli, call, id) == 0 ? print_records(cli, call->json) : CLI_FAILED;
+	has_gap = 0;
 	for (int i = 0; i < stream_count(cli); i++) {
 		if (print_stream(cli, call, id, cli->attempt, i, &end) != 0)
 			return CLI_FAILED;
 		len += call->len;
 	}
-	call->quiet = 1;
-	if ((len > 0 && cli->operand_count > 1) || call_ask_task(cli, call, id) != 0)
+	needs_hints = len == 0 || cli->operand_count <= 1;
+	if (!needs_hints && !must_be_whole)
 		return CLI_OK;
-	if ((len == 0 || task_words(call->json)[0]) && hint_stderr(cli, id))
-		return CLI_OK;
-	/* A group includes the indices of its arrays. */
-	if (len == 0 && !(json_object_get(cli->given, "group") && task_is_array(call->json)))
-		tell_elsewhere(call->json);
-	if (len == 0 && cli->operand_count == 1 && !cli->from_stderr && !cli->attempt)
-		hint_buffering(call->json);
-	return CLI_OK;
+	call->quiet = !must_be_whole;
+	if (call_ask_task(cli, call, id) != 0)
+		return must_be_whole ? CLI_FAILED : CLI_OK;
+	if (needs_hints)
+		print_hints(cli, call->json, len);
+	return must_be_whole && is_wrong_data(cli, call->json) ? CLI_FAILED : CLI_OK;
 }
 
 int logs_replay(const struct cli *cli, json_int_t id)
@@ -409,6 +447,7 @@ int command_logs(struct cli *cli)
 {
 	int status;
 
+	(void)data_is_expected(); /* The children that follow several tasks write to pipes. */
 	if (cli->new_tasks)
 		return logs_follow_new(cli, logs_of);
 	status = filter_check(cli);

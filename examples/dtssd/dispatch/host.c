@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include "dtssd/api/api_input.h"
 #include "dtssd/api/api_tail.h"
 #include "dtssd/api/pass.h"
 #include "dtssd/auth/caller.h"
@@ -169,7 +170,7 @@ static int is_relayed(const struct route *r)
 {
 	return r->handle == api_task_log || r->handle == api_task_tail || r->handle == api_task_result ||
 	       r->handle == api_task_explain || r->handle == api_events || r->handle == api_series_get ||
-	       r->handle == api_files_gc;
+	       r->handle == api_files_gc || r->handle == api_task_input_use;
 }
 
 static const struct route *route_relayed(const char *path)

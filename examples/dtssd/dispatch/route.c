@@ -8,6 +8,7 @@
 #include "dtssd/api/api_audit.h"
 #include "dtssd/api/api_cells.h"
 #include "dtssd/api/api_forecast.h"
+#include "dtssd/api/api_input.h"
 #include "dtssd/api/api_outbox.h"
 #include "dtssd/api/api_retry.h"
 #include "dtssd/api/api_schedule_times.h"
@@ -71,6 +72,8 @@ const struct route routes[] = {
 	      NULL, NULL),
 	ROUTE("GET", V2 "/tasks/{id}/steps", NODE, api_task_steps, 0, NULL, "List the completed steps of a task", NULL,
 	      &api_step_list),
+	ROUTE("GET", V2 "/tasks/{id}/input", NODE, api_task_input_use, 0, NULL,
+	      "Wait until a task has read from its standard input", NULL, &api_input_use),
 	ROUTE("POST", V2 "/tasks/{id}/input", NODE, api_task_input, ROUTE_COMMIT, &api_input_query,
 	      "Append to the standard input of a task", NULL, &api_log_length),
 	ROUTE("GET", V2 "/tasks/{id}/explain", NODE, api_task_explain, 0, &api_explain_query,

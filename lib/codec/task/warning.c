@@ -72,6 +72,9 @@ static const struct warning_wording {
 #define WARNING_DAEMON_TEXT                                                                                            \
 	"exited before @ of its processes, which were killed; start a service with systemctl or systemd-run, so that it outlives the task, or use --allow killed_processes"
 
+#define WARNING_UNSTORED_TEXT                                                                                          \
+	"wrote standard output that was not stored unchanged, for example because the store was full; write data to a file, and keep that with --artifact"
+
 static struct warning_wording warning_wording(uint32_t reason)
 {
 	for (size_t i = 0; i < sizeof warning_wordings / sizeof warning_wordings[0]; i++)
@@ -109,7 +112,7 @@ static void warning_advise_artifacts(struct sentence *out, const char *list)
 static struct dtss_warning warning_describe(const struct dtss_task_view *task, uint32_t attempt, uint32_t reason,
 					    const char *argument)
 {
-	const struct warning_wording wording = warning_wording(reason);
+	struct warning_wording wording = warning_wording(reason);
 	const int has_daemon = reason == DTSS_WARNING_KILLED_PROCESSES && argument && packed_killed_daemon(argument);
 	struct dtss_warning w = { reason, attempt ? DTSS_SUBJECT_ATTEMPT : DTSS_SUBJECT_TASK, attempt, 0, 1, "" };
 	struct sentence out = { w.message, DTSS_WARNING_LEN_MAX };
@@ -118,6 +121,8 @@ static struct dtss_warning warning_describe(const struct dtss_task_view *task, u
 						"which was deleted";
 	char one[2] = "";
 
+	if (reason == DTSS_WARNING_MASKED_OUTPUT && argument == NULL)
+		wording.text = WARNING_UNSTORED_TEXT;
 	argument = argument != NULL ? argument : wording.default_argument;
 	sentence_add(&out, wording.subject == DTSS_SUBJECT_ATTEMPT && attempt == 0 ? "an index of task " : "task ");
 	sentence_number(&out, is_index ? task->spec->array_of : task->id.v);

@@ -19,7 +19,10 @@ def test_each_supported_mixture_of_scheduler_agent_and_cli_runs_commands(site, m
     failing = site.spawn(*commands.command, "run", "--", "sh", "-c", "echo out; echo err >&2; exit 7")
     assert failing.finish(7) == ("out\n", "err\n")
     script = "echo $A$DTSS_ATTEMPT; [ $DTSS_ATTEMPT = 2 ]"
-    assert commands.dtss("run", "--retries", 1, "--env", "A=b", "--", "sh", "-c", script).split() == ["b1", "b2"]
+    outputs = commands.dtss("run", "--retries", 1, "--env", "A=b", "--", "sh", "-c", script).split()
+    assert outputs == (["b1", "b2"] if cli == OLD else ["b2"])
+    piped = site.spawn("sh", "-c", 'head -c 300000 /dev/zero | "$@"', "-", *commands.command, "run", "--", "wc", "-c")
+    assert piped.finish()[0] == "300000\n"
     assert commands.dtss("run", "--", "head", "-c", 300000, "/dev/zero") == "\0" * 300000
 
     first = commands.submit("first", "--key", "k")

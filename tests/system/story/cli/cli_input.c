@@ -43,7 +43,8 @@ END_TEST
 
 START_TEST(a_further_attempt_reads_from_the_beginning)
 {
-	prints("seq 3 | dtss run --retries 1 -- sh -c 'cat; test $DTSS_ATTEMPT = 2' 2>told", "1\n2\n3\n1\n2\n3\n");
+	prints("seq 3 | dtss run --retries 1 -- sh -c 'cat; test $DTSS_ATTEMPT = 2' 2>told", "1\n2\n3\n");
+	prints("dtss logs --attempt 1 1", "1\n2\n3\n");
 	cli_shell(&c, &run, "seq 3 | dtss run -- sh -c 'cat; false'");
 	ck_assert_int_eq(run.status, 1);
 	prints("dtss retry 2 | xargs dtss logs --follow", "1\n2\n3\n");
@@ -71,8 +72,9 @@ END_TEST
 START_TEST(input_that_arrives_while_the_scheduler_is_down_is_buffered)
 {
 	cli_shell_start(&c, &run,
-			"(echo on; until [ -e go ]; do sleep 0.01; done; head -c 65537 /dev/zero; echo written >&2) | "
-			"dtss run -- sh -c 'head -n 1; wc -c'");
+			"(echo; until [ -e reads ]; do sleep 0.01; done; echo on; "
+			"until [ -e go ]; do sleep 0.01; done; head -c 65537 /dev/zero; echo written >&2) | "
+			"dtss run -- sh -c 'read -r line; touch reads; head -n 1; wc -c'");
 	cli_says(&run, 0, "on\n");
 	cluster_scheduler_kill(&c);
 	cli_says(&run, 1, "); retrying (press Ctrl-C to stop)");
@@ -94,7 +96,7 @@ START_TEST(what_is_too_long_is_refused_and_ends_the_command)
 }
 END_TEST
 
-START_TEST(submit_warns_about_input_that_it_ignores)
+START_TEST(submit_refuses_input_that_it_would_ignore)
 {
 	static const char *const ignoring[] = {
 		"dtss submit --hold -- sh <job.sh",
@@ -110,14 +112,15 @@ START_TEST(submit_warns_about_input_that_it_ignores)
 	expect("cat job.sh | while read -r n; do dtss submit --hold -- echo $n; done", "9\n10\n11\n");
 	for (size_t i = 0; i < sizeof ignoring / sizeof ignoring[0]; i++) {
 		cli_shell(&c, &run, ignoring[i]);
-		ck_assert_int_eq(run.status, 0);
-		ck_assert_msg(strstr(run.err, "standard input is not passed to the task; use dtss run"), "%s: %s",
-			      ignoring[i], run.err);
+		ck_assert_int_eq(run.status, 1);
+		ck_assert_str_eq(run.out, "");
+		ck_assert_msg(strstr(run.err, "data that the task would not get; use dtss run"), "%s: %s", ignoring[i],
+			      run.err);
 	}
 }
 END_TEST
 
-START_TEST(submit_warns_once_about_input_that_arrives_during_the_wait)
+START_TEST(submit_fails_for_input_that_arrives_during_the_wait)
 {
 	static const char *const writers[] = { "until [ -e started ]; do sleep 0.02; done; seq 3", "seq 3" };
 	char script[512];
@@ -128,17 +131,17 @@ START_TEST(submit_warns_once_about_input_that_arrives_during_the_wait)
 			 "sh -c \"touch $PWD/started; until [ -e $PWD/written ]; do sleep 0.02; done\"",
 			 writers[i]);
 		cli_shell(&c, &run, script);
-		ck_assert_int_eq(run.status, 0);
-		ck_assert_int_eq(cli_count(run.err, "standard input is not passed to the task"), 1);
+		ck_assert_int_eq(run.status, 1);
+		ck_assert_int_eq(cli_count(run.err, "use dtss run to forward it"), 1);
 	}
 }
 END_TEST
 
-START_TEST(run_warns_that_an_existing_task_keeps_its_input)
+START_TEST(an_existing_task_keeps_its_input)
 {
 	prints("echo one >one; dtss run --key k -- cat <one", "one\n");
-	expect("echo two >two; dtss run --key k -- cat <two", "one\n");
-	ck_assert_int_eq(cli_count(run.err, "the existing task 1, which keeps the input"), 1);
+	expect("echo two >two; dtss run --key k -- cat <two || echo $?", "one\n125\n");
+	ck_assert_int_eq(cli_count(run.err, "task 1, which was submitted with other standard input"), 1);
 	prints("dtss run --key none -- echo a; dtss run --key none -- echo a", "a\na\n");
 
 	yields("mkfifo pipe; dtss run --key r -- cat <pipe >first & exec 3>pipe; echo one >&3; "
@@ -160,9 +163,9 @@ Suite *suite_story_cli_input(void)
 	tcase_add_test(tcase, a_restart_of_the_scheduler_loses_no_input);
 	tcase_add_test(tcase, input_that_arrives_while_the_scheduler_is_down_is_buffered);
 	tcase_add_test(tcase, what_is_too_long_is_refused_and_ends_the_command);
-	tcase_add_test(tcase, submit_warns_about_input_that_it_ignores);
-	tcase_add_test(tcase, submit_warns_once_about_input_that_arrives_during_the_wait);
-	tcase_add_test(tcase, run_warns_that_an_existing_task_keeps_its_input);
+	tcase_add_test(tcase, submit_refuses_input_that_it_would_ignore);
+	tcase_add_test(tcase, submit_fails_for_input_that_arrives_during_the_wait);
+	tcase_add_test(tcase, an_existing_task_keeps_its_input);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }

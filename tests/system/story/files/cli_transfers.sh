@@ -51,7 +51,7 @@ an_array_that_has_lost_an_index_gives_a_warning() {
 	ok dtss wait 1
 	ok dtss artifacts 1 --to whole
 	ok dtss rm 3
-	refused 0 '1 of the 3 indices of array 1 were removed' dtss artifacts 1 --to rest
+	refused 1 '1 of the 3 indices of array 1 were removed' dtss artifacts 1 --to rest
 	same "$(echo rest/*/part)" 'rest/0/part rest/2/part'
 }
 
@@ -65,7 +65,7 @@ a_group_that_has_lost_a_task_gives_a_warning() {
 	ok dtss rm 5
 	refused 0 '1 of the 2 indices of array 4 were removed' dtss logs g
 	ok dtss rm 2
-	refused 0 '1 of the 4 tasks of group g were removed' dtss artifacts g --to rest
+	refused 1 '1 of the 4 tasks of group g were removed' dtss artifacts g --to rest
 	same "$(echo rest/*/part)" 'rest/1/part rest/3/part'
 	refused 0 '1 of the 4 tasks of group g were removed' dtss logs --group g
 	ok dtss logs --group g --since 1h
@@ -140,8 +140,7 @@ runs_arrays_and_retries_have_their_own_files() {
 		"  each: {run: 'cp $PWD/v i; test \$DTSS_ARRAY_INDEX != \$(cat i)', array: 1-2, artifacts: i}"
 	echo 2 >v
 	run=$(dtss submit --wait -f f/w.yaml 2>/dev/null)
-	ok dtss artifacts "$run" --to a/b
-	has out 'may be incomplete'
+	refused 1 'may be incomplete' dtss artifacts "$run" --to a/b
 	same "$(cat a/b/report/report.html)" '<p>rows'
 	echo 0 >v
 	ok dtss retry --group "$run"

@@ -92,6 +92,7 @@ static const struct access_case {
 	{ "GET", V2 "/tasks/{id}/tail", V2 "/tasks/$R/tail", NULL, READ_ATTEMPT },
 	{ "GET", V2 "/tasks/{id}/steps", V2 "/tasks/$R/steps", NULL, READ_ATTEMPT },
 	{ "GET", V2 "/tasks/{id}/result", V2 "/tasks/$P/result", NULL, READ_ATTEMPT },
+	{ "GET", V2 "/tasks/{id}/input", V2 "/tasks/$X/input", NULL, "YY YY YN NN YN NN" },
 	{ "POST", V2 "/tasks/{id}/input", V2 "/tasks/$T/input", "text", "YY YY YC CC DD DD" },
 	{ "GET", V2 "/tasks/{id}/eta", V2 "/tasks/$T/eta", NULL, "YY YY YN NN YN DD" },
 	{ "GET", V2 "/tasks/{id}/wait-check", V2 "/tasks/$T/wait-check?waiter=1&fence=1", NULL, "YY YY YN NN YN NN" },

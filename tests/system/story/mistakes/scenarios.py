@@ -65,7 +65,6 @@ def a_mistaken_command_is_corrected():
     has(err("dtss schedule edit s -- 'a | b'", 1), "meant: dtss schedule edit ... -- bash -eo pipefail -c 'a | b' (if")
     server.agent("w")
     has(err("dtss run echo hi --queue video", 125), "meant: dtss run --queue video -- echo hi (if")
-    has(cleanup.shell("while read h; do dtss run echo $h; done <hosts", "a\n").stderr, "meant: dtss run -n")
     for script, out in (("while read h; do dtss run -n echo $h; done <hosts", "a\nb\n"),
                         ("dtss run cat <hosts", "a\nb\n"),
                         ("(read h; dtss run --allow shared_input cat) <hosts", "b\n")):
@@ -85,14 +84,13 @@ def strict_refuses_and_allow_silences():
     cleanup.write("tab", "@yearly sudo true\n")
     cases = [("no_worker", "submit OPTION --tag absent true"),
              ("no_worker", "submit OPTION --tag absent --lines hosts"),
-             ("queue_default", "submit OPTION --timeout 0 true"), ("ignored_input", "submit OPTION true <hosts"),
+             ("queue_default", "submit OPTION --timeout 0 true"),
              ("no_worker", "schedule add a OPTION --every 1h --tag absent -- true"),
              ("no_worker", "schedule add b OPTION --cron @reboot --on absent -- true"),
              ("long_wait", "schedule add c OPTION --every 1h --check-every 1m -- true"),
              ("crontab_line", "schedule import OPTION --on w tab")]
     for code, command in cases:
         has(err("dtss " + command.replace("OPTION", "--strict"), 1), f"to proceed, allow {code})")
-    has(err("(read h; dtss run --strict cat) <hosts", 125), "allow shared_input)")
     cleanup.write("w.yaml", "strict: true\nschedule: '0 3 * * *'\ntasks: {a: {run: date, tags: [absent]}}\n")
     for command in ("submit -f", "apply", "schedule add -f"):
         has(err(f"dtss {command} w.yaml", 1), "allow no_worker)")

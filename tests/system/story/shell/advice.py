@@ -50,8 +50,8 @@ def a_loop_over_a_pipe_does_not_warn():
         for shell in ("sh", "bash")[:1 if number == 3 else 2]:
             result = cleanup.shell(f"{shell} -ec 'cat list | while read f; do {body}; done'")
             same((body, len(result.stdout.splitlines()), result.stderr), (body, 3, ""))
-    has(err("{ cat list; touch sent; } | dtss submit --wait -- sh -c 'until [ -e sent ]; do sleep 0.01; done'"),
-        "standard input is not passed to the task")
+    has(err("{ cat list; touch sent; } | dtss submit --wait -- sh -c 'until [ -e sent ]; do sleep 0.01; done'", 1),
+        "use dtss run to forward it")
 
 
 def an_empty_log_names_buffering():

@@ -31,7 +31,7 @@ SCRIPTS = {
 # Each script, with the output of the command itself and the output with dtss run.
 DIFFERENCES = {
     "$RUN sh -c 'test -t 0'; echo $?": ("0\n", "1\n"),
-    "seq 3 | while read n; do $RUN echo $n; done": ("1\n2\n3\n", "1\n"),
+    "seq 3 | { $RUN sh -c 'read n; echo $n'; cat; }": ("1\n2\n3\n", "1\n"),
     "$RUN sh -c 'echo x >&7' 7>&1 2>/dev/null || echo closed": ("x\n", "closed\n"),
     "python3 -c 'import subprocess, sys; print(subprocess.call(sys.argv[1:]))' $RUN sh -c 'kill -9 $$'":
         ("-9\n", "137\n"),
