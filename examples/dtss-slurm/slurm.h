@@ -2,6 +2,7 @@
 #ifndef SLURM_SLURM_H
 #define SLURM_SLURM_H
 
+#include "common/task_spec.h"
 #include "dtss/client/again.h"
 #include "dtss/view/view.h"
 
@@ -14,7 +15,7 @@
  * Each command is a short process. An error therefore ends it through fail(), and its strings live until it exits.
  */
 
-#define JOB_LABEL "slurm:user" /* Its value is the submitter's login name. */
+#define JOB_LABEL SLURM_JOB_LABEL
 #define CLUSTER_NAME "dtss"
 #define DEFAULT_PARTITION "default"
 #define NO_SESSIONS "there are no interactive sessions; use sbatch, or srun without a terminal"

@@ -208,6 +208,8 @@ void attempt_stop(struct attempts *all, uint64_t fence, int force)
 		return;
 	}
 	a->interrupted |= a->state < ATTEMPT_CLEARING && !attempt_has_exited(a);
+	if (a->state == ATTEMPT_RUNNING || a->is_settling)
+		background_interrupt(a, attempt_scope(all, a));
 	if (a->state == ATTEMPT_INTENDED)
 		return;
 	a->look_ns = a->grace_look_ms = 0;
@@ -257,8 +259,12 @@ int attempts_exited(struct attempts *all, struct dtss_time now, const siginfo_t 
 
 	while (a && !(a->kin.pid == info->si_pid && a->pidfd >= 0))
 		a = a->next;
-	if (!a)
+	if (!a) { /* The child may have been the last background process of an attempt. */
+		for (a = all->first; a; a = a->next)
+			if (a->background.since_ns)
+				a->look_ns = now.mono_ns;
 		return 0;
+	}
 	if (a->state == ATTEMPT_STARTING)
 		attempt_exec(all, a, now);
 	if (a->outcome.cause == DTSS_CAUSE_NONE)
@@ -312,23 +318,22 @@ static int attempt_lingers(const struct attempts *all, struct attempt *a, uint64
 
 /*
  * Returns 1 while background processes may still finish, such as a filter of the command's output or a server that it has just
- * signalled. Otherwise it returns 0, and sets *ret_living as kin_count() does.
+ * signalled. living and left are from kin_count().
  */
-static int attempt_settles(const struct attempts *all, struct attempt *a, uint64_t now_ns, int *ret_living)
+static int attempt_settles(const struct attempts *all, struct attempt *a, uint64_t now_ns, int living,
+			   const struct kin_left *left)
 {
 	const uint64_t end_ns = a->clearing_ns + INIT_SETTLE_MS * NS_PER_MS;
-	struct kin_left left;
 
-	*ret_living = kin_count(&a->kin, attempt_scope(all, a), &left);
-	if (left.in_session + left.daemons > 0 && now_ns < end_ns && a->stop < 2) {
+	if (left->in_session + left->daemons > 0 && now_ns < end_ns && a->stop < 2) {
 		a->look_ns = now_ns + (now_ns - a->clearing_ns) / 4 + KILL_AGAIN_MS * NS_PER_MS;
 		return 1;
 	}
 	a->is_settling = 0;
-	attempt_warn_of_daemons(all, a, &left);
-	attempt_warn_of_kills(a, left.in_session);
+	attempt_warn_of_daemons(all, a, left);
+	attempt_warn_of_kills(a, left->in_session);
 	/* Safe to kill: the number is not reused while the attempt's session has a process, nor has another process taken it. */
-	if (*ret_living != 0 && kin_start_of(a->kin.pid) == 0)
+	if (living != 0 && kin_start_of(a->kin.pid) == 0)
 		(void)kill(-a->kin.pid, SIGKILL);
 	return 0;
 }
@@ -336,13 +341,19 @@ static int attempt_settles(const struct attempts *all, struct attempt *a, uint64
 static void attempt_clear(struct attempts *all, struct attempt *a, struct dtss_time now)
 {
 	int living = a->kin.pid || a->container;
+	struct kin_left left = { 0 };
 
+	if (a->is_settling)
+		living = kin_count(&a->kin, attempt_scope(all, a), &left);
+	if (a->is_settling && background_waits(all, a, living, now.mono_ns))
+		return;
 	dtss_agent_work_done(all->engine, a->kin.fence);
 	if (attempt_doubts_success(a)) { /* The verdict decides how its result and artifacts are stored. */
 		a->look_ns = a->doubt_ns;
 		return;
 	}
-	if (attempt_lingers(all, a, now.mono_ns) || (a->is_settling && attempt_settles(all, a, now.mono_ns, &living)))
+	if (attempt_lingers(all, a, now.mono_ns) ||
+	    (a->is_settling && attempt_settles(all, a, now.mono_ns, living, &left)))
 		return;
 	if (living != 0)
 		living = attempt_kill(all, a, (now.mono_ns - a->clearing_ns) / NS_PER_MS);
@@ -361,7 +372,7 @@ static void attempt_clear(struct attempts *all, struct attempt *a, struct dtss_t
 	}
 	a->kin.cgroup[0] = a->kin.limited[CGROUP_MEMORY][0] = a->kin.limited[CGROUP_CPU][0] = '\0';
 	attempt_gone(all, a);
-	input_fini(&a->input, all->client);
+	input_end(&a->input, all->client, a->input_path);
 	if (a->outcome.cause == DTSS_CAUSE_OOM)
 		all->oom_stale_ns = 0; /* This kill must not count against the next task. */
 	a->state = ATTEMPT_DELIVERING;
@@ -393,7 +404,7 @@ static uint64_t attempt_step(struct attempts *all, struct attempt *a, struct dts
 		attempt_clear(all, a, now);
 	if (((a->stop == 2 && attempt_alive(a)) || a->state == ATTEMPT_CLEARING) && a->look_ns < again)
 		again = a->look_ns;
-	if (a->state == ATTEMPT_RUNNING && !a->container)
+	if ((a->state == ATTEMPT_RUNNING || a->background.since_ns) && !a->container)
 		attempt_sample(a, now.mono_ns, &again);
 	if (a->state == ATTEMPT_INTENDED)
 		heritage_step(&a->heritage, a->spawn.account, all->client, a->heritage_path, now.mono_ns, &again);
@@ -414,7 +425,7 @@ static uint64_t attempt_step(struct attempts *all, struct attempt *a, struct dts
 			     (!attempt_began(a) && a->streams[i].size == 0);
 	if (a->state == ATTEMPT_DELIVERING)
 		delivered &= result_step(&a->result, all->client, a->log_path, now.mono_ns, &again);
-	if (a->state == ATTEMPT_DELIVERING && delivered && !a->doubt_ns)
+	if (a->state == ATTEMPT_DELIVERING && delivered && !a->doubt_ns && !input_is_reporting(&a->input))
 		attempt_deliver(all, a, now);
 	return again;
 }
@@ -439,7 +450,8 @@ void attempts_settle(struct attempts *all, struct dtss_time now)
 			(void)dtss_agent_started(all->engine, now, a->kin.fence);
 		if (a->state <= ATTEMPT_CLEARING)
 			attempt_gone(all, a);
-		if (a->outcome.cause == DTSS_CAUSE_NONE) /* it was killed just now, for this agent ends */
+		if (a->outcome.cause == DTSS_CAUSE_NONE ||
+		    a->background.since_ns) /* it was killed just now, for this agent ends */
 			a->outcome.cause = DTSS_CAUSE_RELEASED;
 		if (a->state != ATTEMPT_ENDED)
 			attempt_deliver(all, a, now);

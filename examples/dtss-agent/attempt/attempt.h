@@ -5,6 +5,7 @@
 #include <signal.h>
 #include <dtss.h>
 #include "common/limits.h"
+#include "dtss-agent/attempt/attempt_background.h"
 #include "dtss-agent/attempt/attempt_files.h"
 #include "dtss-agent/attempt/heritage.h"
 #include "dtss-agent/attempt/input.h"
@@ -29,8 +30,8 @@
  *	INTENDED ──► STARTING ──► RUNNING ──► CLEARING ──► DELIVERING ──► ENDED ──► (FORGET)
  *	 written      forked       exec'ed     its first    all are gone,   the engine
  *	 down                                  process has  their output    was told
- *	     │            │                    ended: kill  is not
- *	     └────────────┴── cannot start ──► the others
+ *	     │            │                    ended: await is not
+ *	     └────────────┴── cannot start ──► or kill the others
  */
 enum attempt_state {
 	ATTEMPT_INTENDED = 1,
@@ -66,6 +67,7 @@ struct attempt {
 	struct gpu_claim gpus;    /* held until the state is past ATTEMPT_CLEARING */
 
 	struct warnings warnings;
+	struct background background;
 	struct attempt_files files;
 	struct reuse reuse; /* not transferred, so the next program creates new directories */
 

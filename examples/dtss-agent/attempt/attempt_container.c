@@ -90,12 +90,14 @@ void attempt_container_step(struct attempts *all, struct attempt *a, struct dtss
 		(void)dtss_agent_started(all->engine, now, a->kin.fence); /* If it is unknown, a STOP follows. */
 		spawn_fini(&a->spawn);
 	}
+	background_follow_container(a, now.mono_ns, ret_again_ns);
 	if (c->state != CONTAINER_ENDED)
 		return;
 	a->state = ATTEMPT_CLEARING;
 	a->look_ns = a->clearing_ns = now.mono_ns;
 	a->outcome = c->outcome;
 	a->outcome.message = c->detail[0] ? memcpy(a->detail, c->detail, sizeof a->detail) : NULL;
+	background_end_container(a);
 	attempt_warn_of_kills(a, c->left_running);
 	attempt_doubt_outcome(all, a, now.mono_ns);
 	if (!a->stop && container_engine_is_up(&all->containers->engine)) /* An outage has its own warning. */

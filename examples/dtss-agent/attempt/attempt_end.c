@@ -92,6 +92,7 @@ static void attempt_classify(const struct attempts *all, struct attempt *a)
 								  a->files.stop_cause :
 								  0,
 						  .outage = own.cause == DTSS_CAUSE_RELEASED ? own.circumstance : 0,
+						  .is_permanent = own.circumstance == DTSS_CIRCUMSTANCE_PERMANENT,
 						  .has_stalled = a->has_stalled != 0,
 						  .is_interrupted = a->interrupted && all->shutdown_ns,
 						  .cannot_snooze = 1 };

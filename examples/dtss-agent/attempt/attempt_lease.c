@@ -10,6 +10,8 @@ void attempts_note_terms(struct attempts *all, const struct dtss_message_answer 
 
 		if (a && answer->terms[i].lease_ms != 0)
 			a->extended_ns = now_ns + answer->terms[i].lease_ms * NS_PER_MS;
+		if (a && answer->terms[i].timeout_ms != 0)
+			a->background.has_timeout = 1;
 	}
 }
 

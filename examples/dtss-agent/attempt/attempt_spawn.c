@@ -109,6 +109,8 @@ int attempt_prepare(struct attempt *a, const struct attempts *all, const struct 
 	/* Only its standard error tells a crashed condition from a false one. */
 	a->spawn.one_output = spec && spec->one_output && !spec->run_if && !spec->run_unless;
 	a->spawn.has_input = spec && spec->input;
+	if (spec)
+		background_prepare(a, spec);
 	if (!err)
 		err = attempt_files_prepare(a, spec);
 	if (!err && spec->image)

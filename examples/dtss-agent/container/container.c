@@ -234,6 +234,8 @@ static void container_read_reports(struct container *c)
 			c->out_of_memory = 1;
 		else if (report.event == INIT_LEFT_RUNNING)
 			c->left_running = report.value;
+		else if (report.event == INIT_WAITING)
+			memcpy(c->background, report.names, sizeof c->background - 1);
 		else if (report.event == INIT_USAGE)
 			c->usage = report.usage;
 		else if (report.event == INIT_EXITED)

@@ -59,13 +59,14 @@ struct container {
 	uint64_t deadline_ns; /* when the current state gives up */
 	int pulled;
 	int retried;
-	int handed_over;    /* dtss-init has received the task */
-	int started;        /* the command has been executed */
-	int stopping;       /* the agent has asked it to stop */
-	int interrupted;    /* somebody else has */
-	int out_of_memory;  /* according to dtss-init */
-	int left_running;   /* see INIT_LEFT_RUNNING */
-	struct usage usage; /* likewise */
+	int handed_over;                       /* dtss-init has received the task */
+	int started;                           /* the command has been executed */
+	int stopping;                          /* the agent has asked it to stop */
+	int interrupted;                       /* somebody else has */
+	int out_of_memory;                     /* according to dtss-init */
+	int left_running;                      /* see INIT_LEFT_RUNNING */
+	struct usage usage;                    /* likewise */
+	char background[BACKGROUND_NAMES_MAX]; /* see INIT_WAITING */
 	const char *digest;
 	struct dtss_typed_outcome outcome; /* its message is in detail */
 	char detail[DTSS_DETAIL_LEN_MAX + 1];

@@ -138,13 +138,12 @@ static int records_write(const struct spawn *spawn, const struct volumes *volume
 	return -1;
 }
 
-static int send_descriptors(int fd, const int fds[INIT_FDS])
+static int send_descriptors(int fd, char request, const int fds[INIT_FDS])
 {
 	union {
 		struct cmsghdr header;
 		char bytes[CMSG_SPACE(INIT_FDS * sizeof(int))];
 	} control = { .bytes = { 0 } };
-	char request = INIT_RUN;
 	struct iovec data = { &request, 1 };
 	const struct msghdr message = {
 		.msg_iov = &data, .msg_iovlen = 1, .msg_control = &control, .msg_controllen = sizeof control
@@ -163,7 +162,8 @@ int control_run(struct control *control, const struct spawn *spawn, const struct
 	const int null = spawn->in < 0 ? open("/dev/null", O_RDONLY | O_CLOEXEC) : -1;
 	const int fds[INIT_FDS] = { spawn->in < 0 ? null : spawn->in, spawn->out[0], spawn->out[1],
 				    records_write(spawn, volumes, login) };
-	const int err = fds[0] < 0 || fds[INIT_FD_RECORDS] < 0 ? errno : send_descriptors(control->fd, fds);
+	const char request = spawn->awaits_session ? INIT_RUN_SESSION : INIT_RUN;
+	const int err = fds[0] < 0 || fds[INIT_FD_RECORDS] < 0 ? errno : send_descriptors(control->fd, request, fds);
 
 	if (null >= 0)
 		close(null);

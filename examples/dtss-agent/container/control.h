@@ -31,7 +31,7 @@ int control_accept(struct control *control, const struct account *account, int r
 int control_resume(struct control *control, int epoll_fd);
 /* Drops a connection that comes at the wrong time, from a container whose start has been given up. */
 void control_turn_away(struct control *control);
-/* Sends the task. It uses argv, envp, cwd, in and out of spawn. Returns 0 or a positive errno. */
+/* Sends the task. It uses argv, envp, cwd, awaits_session, in and out of spawn. Returns 0 or a positive errno. */
 int control_run(struct control *control, const struct spawn *spawn, const struct volumes *volumes,
 		const struct control_login *login);
 void control_terminate(const struct control *control);

@@ -12,7 +12,7 @@
 #include <unistd.h>
 #include "common/files.h"
 #include "common/memory.h"
-#include "common/names.h"
+#include "common/os/background.h"
 #include "dtss-agent/base/container_paths.h"
 #include "dtss-agent/exec/cgroup.h"
 
@@ -315,14 +315,10 @@ static void kin_send(const struct proc *proc, int signal_number)
 	close(fd);
 }
 
-/* Ordinary commands start these daemons on demand, and lose no work when they are killed. p may be NULL. */
+/* Outside the session, ssh and git only keep a connection or tidy up. p may be NULL. */
 static int proc_is_helper(const struct proc *p)
 {
-	static const char *const names[] = { "ssh",     "ssh-agent",       "gpg-agent",   "dirmngr",
-					     "keyboxd", "scdaemon",        "dbus-daemon", "dbus-launch",
-					     "git",     "git-credential-", "sccache" };
-
-	return p && names_include(names, sizeof names / sizeof names[0], p->name);
+	return p && (background_is_helper(p->name) || strcmp(p->name, "ssh") == 0 || strcmp(p->name, "git") == 0);
 }
 
 static int proc_is_daemon(const struct proc_table *t, const struct kin *kin, const struct proc *p)
@@ -350,7 +346,8 @@ static int kin_search(const struct kin *kin, enum kin_scope scope, int signal_nu
 			continue;
 		living++;
 		left->in_session += t.rows[i].session == kin->pid;
-		has_work |= t.rows[i].session == kin->pid && !t.rows[i].is_sleep;
+		has_work |= t.rows[i].session == kin->pid && !t.rows[i].is_sleep &&
+			    !background_is_helper(t.rows[i].name);
 		if (proc_is_daemon(&t, kin, &t.rows[i]) && left->daemons++ == 0)
 			memcpy(left->daemon, t.rows[i].name, sizeof left->daemon);
 		if (signal_number && &t.rows[i] != first)
@@ -370,8 +367,13 @@ int kin_signal(const struct kin *kin, enum kin_scope scope, int signal_number)
 
 int kin_count(const struct kin *kin, enum kin_scope scope, struct kin_left *ret_left)
 {
+	int living;
+
 	*ret_left = (struct kin_left){ 0 };
-	return cgroup_empty(kin->cgroup) ? 0 : kin_search(kin, scope, 0, ret_left);
+	if (cgroup_empty(kin->cgroup))
+		return 0;
+	living = kin_search(kin, scope, 0, ret_left);
+	return living == 0 && kin->cgroup[0] ? KIN_UNSURE : living;
 }
 
 /* Process 1 of a PID namespace finishes exiting only after all other processes in the namespace have. */

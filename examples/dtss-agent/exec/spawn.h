@@ -28,6 +28,7 @@ struct spawn {
 	int requires_here;  /* its cwd is the submitter's directory, because the command has a relative path */
 	int is_shared;      /* the task has shared_env, so another worker may have a cwd that this one lacks */
 	int one_output;     /* both go where stdout goes */
+	int awaits_session; /* after a success, the task lasts until the processes of its session have ended */
 	int has_input;      /* else there is nothing to read */
 	int in;             /* stdin of the task; -1: /dev/null */
 	int out[2];         /* stdout and stderr of the task */

@@ -52,6 +52,11 @@ struct process {
 	size_t task;
 	uint64_t id, fence, begin_ns, kill_ns; /* 0: it is not to be killed */
 	int killed;
+	int awaits_session;   /* 1: after a success, the attempt lasts until its background processes have ended. */
+	int has_told;         /* 1: that wait has been reported. */
+	int has_expired;      /* 1: it has reached its limit. */
+	uint64_t exit_ns;     /* when the command exited, and was reaped; 0: it is running */
+	int status;           /* of the command */
 	int is_condition;     /* It is never killed, so that the kill hits the command. */
 	int lacks_results;    /* Results of a dependency are missing, so it must not use any. */
 	int has_refused_step; /* A step had another command than its record, so the attempt fails. */
@@ -103,7 +108,11 @@ void stage_result(struct stage *s, const struct process *p); /* it has succeeded
 void process_free(struct process *p);
 
 /* stage_session.c */
-void process_kill(const struct process *p); /* before it is reaped */
+void process_kill(struct process *p); /* before process_has_ended() has returned 1 */
+/* Reaps the command. Returns 1, with p->status set, once the attempt no longer waits for background processes either. */
+int process_has_ended(const struct stage *s, struct process *p);
+/* Kills the command, unless it has been reaped, and waits for it. */
+void process_abort(struct process *p);
 /* Afterwards: kills its children and waits for them, so that the next attempt finds their locks and ports free. */
 void process_end_session(const struct stage *s, const struct process *p);
 

@@ -278,6 +278,8 @@ static void finish(struct stage *s, struct process *p, int status)
 		outcome.err = EIO; /* The status then means neither false nor "not yet". */
 	else if (p->is_condition || (s->specs[p->task].check_every_ms && !done))
 		outcome.circumstance = DTSS_CIRCUMSTANCE_SILENT_CHECK;
+	if (p->has_expired)
+		outcome.circumstance = DTSS_CIRCUMSTANCE_PERMANENT;
 	if (p->killed)
 		outcome = (struct dtss_typed_outcome){ .cause = DTSS_CAUSE_RELEASED };
 	else if (!p->is_condition)
@@ -301,18 +303,17 @@ static void reap(struct stage *s)
 {
 	for (struct process **at = &s->processes; *at;) {
 		struct process *p = *at;
-		int status;
 
 		stage_steps_look(s, p);
 		if (stage_now() >= kill_ns(s, p))
 			stage_kill(s, p);
-		if (waitpid(p->pid, &status, WNOHANG) != p->pid) {
+		if (!process_has_ended(s, p)) {
 			at = &p->next;
 			continue;
 		}
 		*at = p->next;
 		process_end_session(s, p);
-		finish(s, p, status);
+		finish(s, p, p->status);
 		process_free(p);
 	}
 }
@@ -404,8 +405,7 @@ void stage_fini(struct stage *s)
 		struct process *p = s->processes;
 
 		s->processes = p->next;
-		process_kill(p);
-		(void)waitpid(p->pid, NULL, 0);
+		process_abort(p);
 		process_end_session(s, p);
 		process_free(p);
 	}

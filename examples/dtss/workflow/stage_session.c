@@ -5,7 +5,11 @@
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/wait.h>
 #include <unistd.h>
+#include "common/os/background.h"
+
+#define BACKGROUND_QUIET_MS 10000
 
 /* An attempt is a session, because programs such as timeout(1) leave their process group. */
 
@@ -46,10 +50,45 @@ static int kill_members(pid_t session)
 }
 
 /* Safe to kill: the process is our child and has not been reaped, so its ID is still its own. */
-void process_kill(const struct process *p)
+void process_kill(struct process *p)
 {
-	if (kill(-p->pid, SIGKILL) != 0)
+	if (p->exit_ns) /* process_end_session() kills the others. */
+		p->status = W_EXITCODE(0, SIGKILL);
+	else if (kill(-p->pid, SIGKILL) != 0)
 		(void)kill(p->pid, SIGKILL); /* It has not made its session yet. */
+	p->awaits_session = 0;
+}
+
+void process_abort(struct process *p)
+{
+	process_kill(p);
+	if (!p->exit_ns)
+		(void)waitpid(p->pid, NULL, 0);
+}
+
+int process_has_ended(const struct stage *s, struct process *p)
+{
+	char names[BACKGROUND_NAMES_MAX];
+
+	if (!p->exit_ns) {
+		if (waitpid(p->pid, &p->status, WNOHANG) != p->pid)
+			return 0;
+		p->exit_ns = stage_now();
+		if (p->pid_fd >= 0) /* It would end every poll at once. */
+			close(p->pid_fd);
+		p->pid_fd = -1;
+	}
+	if (p->status != 0 || !p->awaits_session || !background_find(p->pid, names))
+		return 1;
+	if (!p->has_told && stage_now() - p->exit_ns >= BACKGROUND_QUIET_MS * NS_PER_MS) {
+		say("task %s is waiting for background processes: %s", s->specs[p->task].name, names);
+		p->has_told = 1;
+	}
+	if (s->specs[p->task].timeout_ms || stage_now() - p->exit_ns < BACKGROUND_WAIT_MS * NS_PER_MS)
+		return 0;
+	p->status = W_EXITCODE(BACKGROUND_EXIT_CODE, 0);
+	p->has_expired = 1;
+	return 1;
 }
 
 /*

@@ -245,6 +245,7 @@ struct process *stage_spawn(struct stage *s, const struct dtss_work *work, size_
 	p->pid_fd = p->steps_fd = -1;
 	p->task = task;
 	p->is_condition = work->spec->run_if || work->spec->run_unless;
+	p->awaits_session = !(work->spec->allow & DTSS_WARNING_BIT(DTSS_WARNING_KILLED_PROCESSES));
 	p->id = work->task.v;
 	p->fence = work->fence;
 	fflush(stdout);

@@ -6,7 +6,7 @@ import signal
 import subprocess
 
 from engine import IMAGE
-from harness import BUILD, WAIT_S
+from harness import BUILD, WAIT_S, until
 from tasks import attempts_when, only_container, run_script, start_task, start_waiting_task, wait_output, wait_removed
 
 
@@ -22,10 +22,18 @@ def test_output_is_live_and_separate_and_the_status_is_passed_on(cluster, engine
     wait_removed(engine)
 
 
-def test_background_processes_get_a_moment_and_are_then_counted(cluster):
+def test_a_task_lasts_until_its_background_processes_have_ended(cluster):
+    assert run_script(cluster, "(sleep 1; echo late) & sleep 600 &").stdout == "late\n"
+    assert run_script(cluster, "setsid tail -f /dev/null &").returncode == 0
+    task = start_task(cluster, "tail -f /dev/null &")
+    until(lambda: "waiting for background processes: tail" in cluster.dtss("why", task), "why names the process")
+    cluster.dtss("cancel", task)
+
+
+def test_the_background_processes_of_a_slurm_job_get_a_moment_and_are_then_counted(cluster):
     for script, expected in (("sleep 60 & tail -f /dev/null &", ["before 2 of its"]), ("sleep 60 &", []),
                              ("tail -f /dev/null & kill $!", [])):
-        task = start_task(cluster, script)
+        task = start_task(cluster, script, labels={"slurm:user": "ann"})
         cluster.dtss("wait", task)
         warnings = json.loads(cluster.dtss("show", "--json", task)).get("warnings", [])
         assert len(warnings) == len(expected) and all(part in warnings[0]["message"] for part in expected)

@@ -5,7 +5,7 @@
 init_dir := examples/dtss-agent/container/init
 left_out_dtss-agent := $(init_dir)/%
 init_sources := $(wildcard $(init_dir)/*.c) examples/dtss-agent/exec/usage.c \
-	$(addprefix examples/common/,descriptors.c step.c interpreter.c output.c utf8.c unix_path.c)
+	$(addprefix examples/common/,descriptors.c step.c interpreter.c os/background.c output.c utf8.c unix_path.c)
 static_libc := $(if $(filter no,$(WITH_CONTAINERS)),,$(filter /%,$(shell $(CC) -print-file-name=libc.a)))
 init_build := $(BUILD)/$(init_dir)/$(if $(static_libc),static,none)
 

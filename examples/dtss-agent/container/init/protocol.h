@@ -4,6 +4,7 @@
 
 #include <stdint.h>
 #include "common/interpreter.h"
+#include "common/os/background.h"
 #include "dtss-agent/base/container_paths.h"
 #include "dtss-agent/exec/usage.h"
 
@@ -24,8 +25,8 @@
 
 #define INIT_SETTLE_MS 500 /* after a success, for background processes to exit; it also applies on the host */
 
-/* A message from the agent is one byte. */
-enum init_request { INIT_RUN = 'R', INIT_TERMINATE = 'T' };
+/* A message from the agent is one byte. INIT_RUN_SESSION is an INIT_RUN that also waits for background processes. */
+enum init_request { INIT_RUN = 'R', INIT_RUN_SESSION = 'S', INIT_TERMINATE = 'T' };
 
 /* The descriptors are stdin, stdout, stderr and an anonymous file of records. */
 enum { INIT_FD_RECORDS = 3, INIT_FDS = 4 };
@@ -50,7 +51,8 @@ enum init_event {
 	INIT_OUT_OF_MEMORY, /* the kernel has killed a process of this container for lack of memory */
 	INIT_EXITED,        /* value: the status from waitpid() */
 	INIT_USAGE,         /* usage: the figures so far; it comes with each sample, and before INIT_EXITED */
-	INIT_LEFT_RUNNING   /* value: the number of background processes after a success */
+	INIT_LEFT_RUNNING,  /* value: the number of background processes that are killed after a success */
+	INIT_WAITING        /* names: the background processes for which it waits; it comes when they change */
 };
 
 /* A message from dtss-init. */
@@ -58,7 +60,11 @@ struct init_report {
 	int32_t event; /* enum init_event */
 	int32_t value;
 	struct usage usage;
-	char interpreter[INTERPRETER_MAX]; /* for INIT_NO_EXEC, as in struct spawn_failure */
+	union {
+		char interpreter[INTERPRETER_MAX]; /* for INIT_NO_EXEC, as in struct spawn_failure */
+		char names[BACKGROUND_NAMES_MAX];
+	};
 };
+_Static_assert(BACKGROUND_NAMES_MAX <= INTERPRETER_MAX, "a report must keep its size");
 
 #endif

@@ -34,7 +34,7 @@ static void report(int agent, int event, int value)
 }
 
 /* Returns 0 or a positive errno. */
-static int receive_descriptors(int agent, int fds[INIT_FDS])
+static int receive_descriptors(int agent, int fds[INIT_FDS], int *ret_awaits_session)
 {
 	union {
 		struct cmsghdr header;
@@ -49,7 +49,9 @@ static int receive_descriptors(int agent, int fds[INIT_FDS])
 
 	if (len <= 0)
 		return len < 0 ? errno : ECONNRESET;
-	if (request != INIT_RUN || control.header.cmsg_len != CMSG_LEN(INIT_FDS * sizeof(int)))
+	*ret_awaits_session = request == INIT_RUN_SESSION;
+	if ((request != INIT_RUN && request != INIT_RUN_SESSION) ||
+	    control.header.cmsg_len != CMSG_LEN(INIT_FDS * sizeof(int)))
 		return EPROTO;
 	memcpy(fds, CMSG_DATA(&control.header), INIT_FDS * sizeof(int));
 	return 0;
@@ -304,17 +306,20 @@ struct task {
 	pid_t child;     /* the first process; 0: it has exited */
 	int status;      /* of that process */
 	int is_stopping; /* SIGTERM came from outside, so the grace period lasts until all processes have exited */
+	int is_empty;    /* 1: no process is left. */
+	pid_t session;   /* whose processes are awaited after a success; 0: none are */
+	char background[BACKGROUND_NAMES_MAX]; /* their names, as last reported */
 };
 
-/* Returns 1 if the task has ended. Orphans are reaped too. */
-static int take_signal(int agent, int signals, struct task *task)
+/* Orphans are reaped too. */
+static void take_signal(int agent, int signals, struct task *task)
 {
 	struct signalfd_siginfo info;
 	int status;
 	pid_t pid;
 
 	if (read(signals, &info, sizeof info) != sizeof info)
-		return 0;
+		return;
 	if (info.ssi_signo == SIGTERM &&
 	    info.ssi_pid == 0) { /* A shutdown may have killed the first process already. */
 		report(agent, INIT_INTERRUPTED, 0);
@@ -329,15 +334,30 @@ static int take_signal(int agent, int signals, struct task *task)
 			task->status = status;
 		}
 	}
-	return !task->child && (!task->is_stopping || pid < 0);
+	task->is_empty = pid < 0;
 }
 
-static int supervise(int agent, int signals, pid_t child, unsigned long long earlier_oom_kills)
+/* While it waits for background processes, it reports each change of their names. */
+static int has_ended(int agent, struct task *task)
+{
+	struct init_report message = { .event = INIT_WAITING };
+
+	if (task->child || task->is_stopping || task->is_empty)
+		return task->is_empty;
+	if (task->status != 0 || !task->session || !background_find(task->session, message.names))
+		return 1;
+	if (strcmp(message.names, task->background) != 0)
+		(void)send(agent, &message, sizeof message, MSG_NOSIGNAL);
+	memcpy(task->background, message.names, sizeof task->background);
+	return 0;
+}
+
+static int supervise(int agent, int signals, pid_t child, int awaits_session, unsigned long long earlier_oom_kills)
 {
 	struct pollfd fds[] = { { .fd = agent, .events = POLLIN }, { .fd = signals, .events = POLLIN } };
 	struct usage usage = { 0 };
 	time_t sampled = time(NULL);
-	struct task task = { .child = child };
+	struct task task = { .child = child, .session = awaits_session ? child : 0 };
 	char request;
 
 	for (;;) {
@@ -348,7 +368,9 @@ static int supervise(int agent, int signals, pid_t child, unsigned long long ear
 			usage_sample(&usage, pids, list_processes());
 			report_usage(agent, usage, MSG_DONTWAIT);
 		}
-		if (fds[1].revents && take_signal(agent, signals, &task))
+		if (fds[1].revents)
+			take_signal(agent, signals, &task);
+		if (has_ended(agent, &task))
 			break;
 		if (!fds[0].revents)
 			continue;
@@ -357,7 +379,7 @@ static int supervise(int agent, int signals, pid_t child, unsigned long long ear
 		task.is_stopping = 1;
 		(void)kill(-1, SIGTERM); /* Safe to kill: this PID namespace has only the task's processes. */
 	}
-	if (task.status == 0 && !task.is_stopping)
+	if (task.status == 0 && !task.is_stopping && !awaits_session)
 		report(agent, INIT_LEFT_RUNNING, settle(child));
 	report_exit(agent, usage, oom_kills() > earlier_oom_kills, task.status);
 	return WIFEXITED(task.status) ? WEXITSTATUS(task.status) : EXIT_SIGNAL + WTERMSIG(task.status);
@@ -368,7 +390,7 @@ int init_supervise(void)
 	const struct sockaddr_un address = { .sun_family = AF_UNIX, .sun_path = INIT_PLACE "/" INIT_SOCKET };
 	const unsigned long long earlier_oom_kills = oom_kills();
 	const int agent = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0);
-	int fds[INIT_FDS] = { 0 }, signals, err;
+	int fds[INIT_FDS] = { 0 }, signals, err, awaits_session = 0;
 	sigset_t all;
 	pid_t child;
 
@@ -378,8 +400,8 @@ int init_supervise(void)
 	if (agent < 0 || sigprocmask(SIG_SETMASK, &all, NULL) < 0 || (signals = signalfd(-1, &all, SFD_CLOEXEC)) < 0 ||
 	    connect(agent, (const struct sockaddr *)&address, sizeof address) < 0)
 		return errno;
-	if ((err = receive_descriptors(agent, fds)) != 0)
+	if ((err = receive_descriptors(agent, fds, &awaits_session)) != 0)
 		return err;
 	child = child_start(agent, fds);
-	return child < 0 ? EXIT_NOT_RUN : supervise(agent, signals, child, earlier_oom_kills);
+	return child < 0 ? EXIT_NOT_RUN : supervise(agent, signals, child, awaits_session, earlier_oom_kills);
 }

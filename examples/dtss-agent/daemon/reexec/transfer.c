@@ -118,6 +118,7 @@ static void input_transfer(struct input *in, struct state s)
 	state_descriptor(s, "pipe", &in->fd);
 	STATE_NUMBER(s, "over", in->over);
 	STATE_NUMBER(s, "taken", in->taken);
+	STATE_NUMBER(s, "is_read", in->is_read);
 	if (!state_flag(s, "writing", in->post.state == POST_DONE && in->post.status == 200))
 		return;
 	STATE_NUMBER(s, "written", in->written);
@@ -244,6 +245,7 @@ static void container_transfer(struct attempt *a, const struct attempts *all, st
 	STATE_NUMBER(s, "stopping", c->stopping);
 	STATE_NUMBER(s, "interrupted", c->interrupted);
 	STATE_NUMBER(s, "left_running", c->left_running);
+	STATE_CHARS(s, "background", c->background);
 	STATE_NUMBER(s, "out_of_memory", c->out_of_memory);
 	outcome_transfer(&c->outcome, c->detail, state_object(s, "outcome"));
 	usage_transfer(&c->usage, s);
@@ -307,6 +309,9 @@ static void attempt_transfer(struct attempt *a, const struct attempts *all, stru
 	STATE_NUMBER(s, "clearing_ns", a->clearing_ns);
 	STATE_NUMBER(s, "doubt_ns", a->doubt_ns);
 	STATE_NUMBER(s, "is_settling", a->is_settling);
+	STATE_NUMBER(s, "awaits_session", a->spawn.awaits_session);
+	STATE_NUMBER(s, "has_timeout", a->background.has_timeout);
+	STATE_NUMBER(s, "background_ns", a->background.since_ns);
 	STATE_NUMBER(s, "has_stalled", a->has_stalled);
 	STATE_NUMBER(s, "extended_ns", a->extended_ns);
 	STATE_NUMBER(s, "handles_sigterm", a->handles_sigterm);

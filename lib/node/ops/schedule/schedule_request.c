@@ -6,6 +6,7 @@
 #include "node/ops/ops.h"
 #include "node/kernel/older.h"
 #include "node/kernel/warn.h"
+#include "node/ops/schedule/schedule_background.h"
 #include "node/ops/schedule/schedule_preview.h"
 #include "node/ops/schedule/schedule_notify.h"
 #include "node/ops/task/admission.h"
@@ -102,12 +103,15 @@ static int schedule_replace(struct dtss_node *n, struct dtss_time now, struct no
 	if (rc == 0)
 		rc = kept_rights_put_schedule(n, now, &made->plan.def, old != NULL ? &old->plan.def : NULL);
 	if (rc == 0)
+		rc = schedule_background_put(n, now, &made->plan.def, old != NULL ? &old->plan.def : NULL);
+	if (rc == 0)
 		rc = schedule_write(n, now, made, old != NULL && !renames);
 	if (rc != 0)
 		return rc;
 	if (renames) {
 		schedule_rename(n, now, old->plan.def.name, made->plan.def.name);
 		kept_rights_forget_schedule(n, now, old->plan.def.name);
+		schedule_background_forget(n, now, old->plan.def.name);
 	}
 	after_run_outdate(n, made->plan.def.name, INT64_MIN, INT64_MAX, NULL);
 	if (old != NULL)
@@ -371,6 +375,7 @@ static void schedule_remove(struct dtss_node *n, struct dtss_time now, struct no
 		(void)workflow_describe(n, now, one, NULL); /* One that stays applies only to the same tasks. */
 		schedule_skips_delete(n, now, one);
 		kept_rights_forget_schedule(n, now, one->plan.def.name);
+		schedule_background_forget(n, now, one->plan.def.name);
 		schedule_value_name(name, "former/", one->plan.def.name);
 		(void)node_engine_attach(n, now, name, NULL, 0); /* One that stays applies only to earlier runs. */
 		after_run_outdate(n, one->plan.def.name, INT64_MIN, INT64_MAX, NULL);

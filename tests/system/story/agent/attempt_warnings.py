@@ -7,6 +7,7 @@ from pathlib import Path
 from harness import BUILD, Scheduler, has, main, same, until
 
 ELSEWHERE = {"here": "/no/such/directory", "here_boot": 1, "here_host": 1, "here_env": 1 << 40}
+SLURM = {"labels": {"slurm:user": "ann"}}  # Such a job does not wait for its background processes.
 
 
 class Site(Scheduler):
@@ -38,8 +39,8 @@ class Site(Scheduler):
 def commands():
     s = Site()
     s.check(
-        ("sleep 60 & tail -f /dev/null &", {}, "killed_processes", "before 2 of its", "--allow killed_processes"),
-        ("(sleep 60; true) &", {}, "killed_processes"),
+        ("sleep 60 & tail -f /dev/null &", SLURM, "killed_processes", "before 2 of its", "--allow killed_processes"),
+        ("(sleep 60; true) &", SLURM, "killed_processes"),
         ("(while :; do sleep 60 & until grep -q sleep /proc/$!/comm; do :; done; touch .up; wait; done) & "
          "until [ -e .up ]; do sleep 0.01; done; kill $!; wait", {}),
         ("mkfifo p; gzip <p >.gz & seq 9 | tee p; wait; gzip -t <.gz", {}),
@@ -95,7 +96,7 @@ def steps():
 def an_upgrade_keeps_them():
     s = Site()
     here = Path.cwd()
-    task = s.sh(f"echo postgres; tail -f /dev/null & until [ -e {here}/go ]; do sleep 0.02; done",
+    task = s.sh(f"echo postgres; setsid tail -f /dev/null & until [ -e {here}/go ]; do sleep 0.02; done",
                 secrets=["DB"], **ELSEWHERE)
     until(lambda: "***" in s.request(f"/tasks/{task}/log").text)
     s.worker.send_signal(signal.SIGUSR2)

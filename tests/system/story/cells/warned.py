@@ -109,7 +109,7 @@ def replaced_tries(s):
 
     def start(name, **more):
         """Each task, or each index, leaves a process behind in its first try only."""
-        script = f"if mkdir {Path.cwd()}/{name}$N$DTSS_ARRAY_INDEX; then tail -f /dev/null & fi"
+        script = f"if mkdir {Path.cwd()}/{name}$N$DTSS_ARRAY_INDEX; then setsid tail -f /dev/null & fi"
         tasks = {key: {"run": script, "tags": ["real"], "env": {"N": key}, **more} for key in "ab"}
         Path("flow.json").write_text(json.dumps({"name": name, "tasks": tasks}))
         warned(s, "submit", "--wait", "-f", "flow.json")
@@ -131,13 +131,6 @@ def replaced_tries(s):
     check(run, False)
 
 
-def repeated_output(s):
-    for script, count in ("echo partial", 1), ("dtss step d -- echo once", 0):
-        lines = warned(s, "run", "--tag", "real", "--retries", 1, "--", "sh", "-c",
-                       f'PATH={BUILD}:$PATH; {script}; test "$DTSS_ATTEMPT" = 2')
-        same(sum("contains that of failed attempts; dtss logs" in line for line in lines), count)
-
-
 def commands_show_warnings():
     s = Scheduler()
     start_scripted(s)
@@ -147,7 +140,6 @@ def commands_show_warnings():
     wait_for_many(s, lambda _, **task: s.submit(**task))
     s.agent("real", "--tags", "real")
     replaced_tries(s)
-    repeated_output(s)
 
 
 def warnings_follow_the_access_rules():
