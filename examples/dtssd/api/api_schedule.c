@@ -61,13 +61,17 @@ static const struct json_field page_fields[] = {
 };
 const struct json_shape api_schedule_page_query = { JSON_SHAPE("SchedulePageQuery", page_fields, struct page_query) };
 
-static const struct json_field fire_fields[] = {
-	{ .name = "slot",
-	  .kind = &kind_time,
-	  .size = sizeof(int64_t),
-	  .about = "Past scheduled time to run; it must not have a task yet (default: now)" },
+struct fire_query {
+	int64_t slot;
+	uint32_t force;
 };
-const struct json_shape api_schedule_fire_query = { JSON_SHAPE("ScheduleFireQuery", fire_fields, int64_t) };
+static const struct json_field fire_fields[] = {
+	{ JSON_MEMBER(struct fire_query, slot), .kind = &kind_time,
+	  .about = "Past scheduled time to run; it must not have a task yet (default: now)" },
+	{ JSON_MEMBER(struct fire_query, force), .kind = &kind_truth,
+	  .about = "Run that time even if its earlier run may have been removed from the history" },
+};
+const struct json_shape api_schedule_fire_query = { JSON_SHAPE("ScheduleFireQuery", fire_fields, struct fire_query) };
 
 static const struct json_field file_fields[] = {
 	{ .name = "created",
@@ -90,7 +94,8 @@ static void schedule_refused(struct exchange *x, const struct dtss_answer *answe
 					      .field = "name",
 					      .sentence = "name: a schedule with this name already exists" };
 
-	if (problem_is_about_run(answer))
+	if (problem_is_about_run(answer) ||
+	    dtss_node_answer_reason(x->server->node, answer) == DTSS_REASON_HISTORY_UNKNOWN)
 		reply_refusal(x, answer, NULL);
 	else if (answer->result == DTSS_E_NOT_FOUND && x->segment)
 		reply_error(x, DTSS_E_NOT_FOUND, "there is no schedule %s", x->segment);
@@ -422,10 +427,15 @@ static void fire_send(struct exchange *x, void *base)
 						  .what = DTSS_SCHEDULE_FIRE,
 						  .name = x->segment };
 	struct dtss_request request = { .type = DTSS_REQUEST_SCHEDULE, .u.schedule = &schedule };
+	struct fire_query query = { 0 };
 
 	request.workflow = firing->workflow.parameter_count > 0 ? &firing->workflow : NULL;
-	if (exchange_query(x, &schedule.slot_ns) == 0)
-		exchange_ask(x, &request, one_answered);
+	if (exchange_query(x, &query) != 0)
+		return;
+	schedule.slot_ns = query.slot;
+	if (query.force)
+		schedule.what = DTSS_SCHEDULE_FIRE_FORCED;
+	exchange_ask(x, &request, one_answered);
 }
 
 void api_schedule_fire(struct exchange *x)

@@ -51,6 +51,7 @@ static const struct audit_action schedule_actions[] = {
 	[DTSS_SCHEDULE_PAUSE] = { "schedule.pause", DTSS_AUDIT_ADMIN },
 	[DTSS_SCHEDULE_RESUME] = { "schedule.resume", DTSS_AUDIT_ADMIN },
 	[DTSS_SCHEDULE_FIRE] = { "schedule.fire", DTSS_AUDIT_LOAD },
+	[DTSS_SCHEDULE_FIRE_FORCED] = { "schedule.fire", DTSS_AUDIT_LOAD },
 	[DTSS_SCHEDULE_FILE] = { "schedule.file", DTSS_AUDIT_LOAD },
 	[DTSS_SCHEDULE_SIGNAL] = { "signal.send", DTSS_AUDIT_LOAD },
 };
@@ -87,7 +88,7 @@ static void audit_describe_schedule(struct dtss_node *n, struct node_request *r,
 	entry->object = request.name;
 	if (request.what == DTSS_SCHEDULE_FILE)
 		entry->detail = request.payload;
-	if (request.what == DTSS_SCHEDULE_FIRE && request.slot_ns > 0) {
+	if (schedule_verb_fires(request.what) && request.slot_ns > 0) {
 		slot_text(slot + strlen(slot), request.slot_ns);
 		entry->detail = keep_string(&r->keep, slot);
 	}

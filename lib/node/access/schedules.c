@@ -271,7 +271,7 @@ static int schedules_put(struct dtss_node *n, struct dtss_time now, struct node_
 int node_access_schedule_op(struct dtss_node *n, struct node_request *r, uint32_t what, const struct dtss_schedule *def)
 {
 	const struct dtss_principal *p = r->principal;
-	const int starts = what == DTSS_SCHEDULE_FIRE || what == DTSS_SCHEDULE_RESUME || what == DTSS_SCHEDULE_FILE;
+	const int starts = schedule_verb_fires(what) || what == DTSS_SCHEDULE_RESUME || what == DTSS_SCHEDULE_FILE;
 
 	if (!dtss_principal_may_schedule(p, DTSS_RIGHT_READ, def)) {
 		schedule_missing(n, r);
@@ -283,7 +283,7 @@ int node_access_schedule_op(struct dtss_node *n, struct node_request *r, uint32_
 		return 1;
 	if (!starts)
 		return 0;
-	if (what != DTSS_SCHEDULE_FIRE) { /* The runs that these start have the owner's rights. */
+	if (!schedule_verb_fires(what)) { /* The runs that these start have the owner's rights. */
 		const struct dtss_principal *owner;
 		const int rc = node_owner_rights(n, def->task->owner, &r->keep, &owner);
 

@@ -38,15 +38,24 @@ static int schedule_past_is_free(struct sim *s, const struct judge_task *t)
 static void schedule_past_task(struct sim *s, struct judge_schedule *sch, uint64_t id, int on_each)
 {
 	const struct judge_task *t = judge_task(s, id);
+	uint64_t removed = 0;
+	int was_cancelled = 0;
 
 	SOMETIMES(s, SIM_PROBE_SLOT_PAST);
 	for (uint64_t at = on_each ? sch->past_task_before : sch->past_task; at > s->judge.id_base;
 	     at = judge_previous(&s->judge, at)) {
 		const struct judge_task *other = judge_task(s, at);
 
-		if (other->schedule == t->schedule && other->past_ns == t->past_ns && !schedule_past_is_free(s, other))
+		if (other->schedule != t->schedule || other->past_ns != t->past_ns)
+			continue;
+		if (!schedule_past_is_free(s, other))
 			sim_violate(s, "S17", "a manual run duplicated the task of a scheduled time", id, at);
+		was_cancelled |= other->state == DTSS_TASK_CANCELLED;
+		if (other->removed && !other->run && at > sch->inherited)
+			removed = at;
 	}
+	if (removed && !was_cancelled)
+		sim_violate(s, "S17", "a backfill repeated a task that was removed", id, removed);
 	sch->past_task = id;
 }
 
@@ -99,6 +108,9 @@ void judge_schedule_task(struct sim *s, uint64_t id, const struct dtss_task_spec
 	s->judge.runs[JUDGE_AT(id)].is_delayed = judge_label(spec, "dtss:delayed") != NULL;
 	if (judge_task(s, id)->run && !judge_slot_by_hand(slot))
 		schedule_regular_run(s, sch, id);
+	if (strchr(slot, '.') && !judge_task(s, id)->run && !worker[0] && !spec->singleton &&
+	    sch->newest > sch->inherited)
+		sch->overtaken = sch->newest;
 	sch->newest = id;
 	if (judge_slot_ns(slot) < 2 * SIM_PAST_SLOT_NS) {
 		judge_task(s, id)->past_ns = judge_slot_ns(slot);
@@ -152,6 +164,7 @@ static void schedule_read(struct sim *s, struct judge_schedule *sch, const struc
 {
 	struct wire_in in = wire_part((const uint8_t *)r->data + WIRE_HEADER, r->len - WIRE_HEADER);
 	uint32_t skipped_for;
+	int skips_only_signals;
 
 	sch->now.created_ns = (int64_t)wire_get64(&in);
 	sch->now.decided_ns = (int64_t)wire_get64(&in);
@@ -167,8 +180,10 @@ static void schedule_read(struct sim *s, struct judge_schedule *sch, const struc
 	schedule_read_spans(&in, sch);
 	if (in.failed)
 		sim_violate(s, "S20", "a schedule's run history cannot be decoded", 0, 0);
-	sch->now.refused_signal = skipped_for == DTSS_SLOT_REFUSED && sch->now.signals > sch->was.signals &&
-				  sch->now.signals - sch->was.signals == sch->now.skips - sch->was.skips;
+	skips_only_signals = sch->now.signals > sch->was.signals &&
+			     sch->now.signals - sch->was.signals == sch->now.skips - sch->was.skips;
+	sch->now.refused_signal = skips_only_signals && skipped_for == DTSS_SLOT_REFUSED;
+	sch->now.paused_signal = skips_only_signals && skipped_for == DTSS_SLOT_PAUSED;
 	sch->now.overlapped = sch->now.skips > sch->was.skips && skipped_for == DTSS_SLOT_RUNNING;
 	if (sch->now.skips > sch->was.skips && skipped_for <= DTSS_SLOT_PAUSED)
 		SOMETIMES(s, SIM_PROBE_SLOT_MISSED + skipped_for - DTSS_SLOT_MISSED);
@@ -346,6 +361,11 @@ static void schedule_settle(struct sim *s, uint32_t which)
 		sim_violate(s, "S17", "a schedule neither ran nor skipped a signal", which, sch->now.signal);
 	if (sch->now.refused_signal && !sch->is_too_big && !sch->edited)
 		sim_violate(s, "S17", "a full queue made a schedule miss a signal", sch->now.signal, 0);
+	if (sch->now.paused_signal)
+		sim_violate(s, "S17", "a pause made a schedule miss a signal", sch->now.signal, 0);
+	if (sch->overtaken && sch->awaits_runs && !sch->edited &&
+	    judge_task(s, sch->overtaken)->state < DTSS_TASK_SUCCEEDED)
+		sim_violate(s, "S17", "a manual run does not wait for an unfinished run", which, sch->overtaken);
 	if (sch->now.overlapped && sch->past_in_order && sch->past_task == sch->past_task_before &&
 	    sch->past_task > sch->inherited && judge_task(s, sch->past_task)->state < DTSS_TASK_SUCCEEDED)
 		sim_violate(s, "S17", "a backfill made a schedule skip a run", which, sch->past_task);
@@ -395,13 +415,13 @@ void judge_schedule_settle(struct sim *s)
 		if (sch->reached_ns < sch->made_ns) /* It ran, and then went back with the clock. */
 			sch->reached_ns = sch->made_ns;
 		sch->made_ns = 0;
-		sch->now.overlapped = sch->now.refused_signal = 0;
+		sch->now.overlapped = sch->now.refused_signal = sch->now.paused_signal = 0;
 		sch->was = sch->now;
 		if (sch->skips_written)
 			sch->skips_was = sch->skips_now;
 		sch->skips_written = 0;
 		sch->made = sch->by_hand = 0;
-		sch->again = sch->twice = sch->predecessor = 0;
+		sch->again = sch->twice = sch->predecessor = sch->overtaken = 0;
 		sch->edited = 0;
 		sch->past_task_before = sch->past_task;
 	}

@@ -51,6 +51,7 @@ struct judge_schedule {
 		uint32_t queued;
 		int live, paused;
 		int overlapped;        /* The record's last skip is new, and was due to the overlap policy. */
+		int paused_signal;     /* All new skips are signals, and the last one met a pause. */
 		int refused_signal;    /* All new skips are signals, and the last one was refused. */
 		uint32_t is_under_way; /* A slot for each worker has not reached all of them yet. */
 	} was, now;
@@ -66,6 +67,7 @@ struct judge_schedule {
 	uint64_t newest;           /* task */
 	uint64_t inherited;        /* tasks up to this one may be of a removed schedule of that name */
 	int is_too_big;            /* Its definition has more tasks than its queue can hold. */
+	uint64_t overtaken;        /* the run before a manual run of this batch that does not wait for it; 0: none */
 	int runs_alone;            /* Its definition allows no overlap. */
 	uint32_t max_active_runs;
 	int awaits_runs;      /* Its overlap policy is skip or queue. */

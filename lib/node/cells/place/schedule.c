@@ -253,17 +253,17 @@ int cell_any_removed(const struct dtss_node *n)
 	return 0;
 }
 
-/* A time from before the schedule was added may have run in another cell. Returns 1 if it has failed the request. */
-static int place_warn_removed(struct dtss_node *n, struct node_request *r, const struct node_schedule *one,
-			      int64_t slot_ns)
+/* A time from before the schedule was added may have run in another cell. Returns 1 if it has refused the request. */
+static int place_refuse_removed(struct dtss_node *n, struct node_request *r, const struct node_schedule *one,
+				int64_t slot_ns)
 {
-	if (one == NULL || slot_ns == 0 || slot_ns > one->slots.created_ns)
+	if (one == NULL || slot_ns == 0 || slot_ns > one->slots.created_ns || !cell_any_removed(n) ||
+	    n->ops->cells->is_lookup(r))
 		return 0;
-	return cell_any_removed(n) && !schedule_allows(one, DTSS_WARNING_REPEATED_BACKFILL) &&
-	       node_warn(
-		       n, r, NULL, 0, DTSS_WARNING_REPEATED_BACKFILL,
-		       "a cell was removed with its runs; if this schedule ran there, the backfill repeats those times; "
-		       "--cancel stops it");
+	node_answer_because(n, r, DTSS_E_STATE, DTSS_REASON_HISTORY_UNKNOWN, "slot",
+			    "a time that is known to have had no run, but a cell was removed with its runs; "
+			    "to run it anyway, use --force");
+	return 1;
 }
 
 /* ---- signals ---- */
@@ -306,7 +306,7 @@ int cell_route_schedule(struct dtss_node *n, struct dtss_time now, struct node_r
 		return (r->principal == NULL || r->principal->role <= DTSS_ROLE_SUBMITTER) &&
 		       place_put(n, now, r, &known, stay);
 	if (known.what == DTSS_SCHEDULE_FIRE && known.name != NULL &&
-	    place_warn_removed(n, r, schedule_find(n, known.name, &at), known.slot_ns))
+	    place_refuse_removed(n, r, schedule_find(n, known.name, &at), known.slot_ns))
 		return 1;
 	if (stay || known.what == DTSS_SCHEDULE_LIST || known.name == NULL || strlen(known.name) > DTSS_NAME_LEN_MAX)
 		return 0;

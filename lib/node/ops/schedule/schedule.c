@@ -6,11 +6,13 @@
 #include "cron/cron.h"
 #include "node/ops/flow/after_run.h"
 #include "node/ops/task/admission.h"
+#include "node/ops/schedule/schedule_history.h"
 #include "node/ops/schedule/schedule_notify.h"
 
 #define SCHEDULE_STEP_MAX 1024            /* decisions of one round */
 #define SCHEDULE_LOOK_MS 5000             /* so soon a wall clock that was set is noticed */
 #define SCHEDULE_PAUSED_NS CRON_SECOND_NS /* between two checks whether the scheduler was resumed */
+#define SIGNAL_BOOT "boot:"               /* An agent sends this, followed by its name, after a reboot. */
 
 /* ---- what happens when it is time ---- */
 
@@ -88,6 +90,17 @@ static void slots_prune(struct dtss_node *n, struct node_schedule *one)
 	workflow_add_repairs(n, one);
 }
 
+int schedule_has_unfinished_run(struct dtss_node *n, struct node_schedule *one)
+{
+	slots_prune(n, one);
+	return one->slots.live_count > 0;
+}
+
+int schedule_must_keep_count(const struct dtss_node *n, const struct node_schedule *one)
+{
+	return one->awaits_watcher && (n->ops->schedules.is_restored || n->pause.reasons & DTSS_PAUSE_RESTORE);
+}
+
 /* The room for both is asked for before: a slot whose task is there must not come again. */
 static int submit_task(struct dtss_node *n, struct dtss_time now, const struct node_schedule *one,
 		       const struct schedule_run *run, dtss_task_id *ret_id)
@@ -132,6 +145,8 @@ int schedule_submit(struct dtss_node *n, struct dtss_time now, struct node_sched
 
 	if (node_store_is_full(n))
 		return DTSS_E_FULL;
+	if (run->trigger != DTSS_TRIGGER_FILE && schedule_must_keep_count(n, one))
+		return DTSS_E_STATE;
 	if (slot_ns != one->admitted_ns)
 		rc = node_admit_for_owner(n, one->plan.def.task, plan_task_count(&one->plan.def), ADMISSION_UNGROUPED,
 					  &problem);
@@ -142,8 +157,10 @@ int schedule_submit(struct dtss_node *n, struct dtss_time now, struct node_sched
 	rc = (one->plan.def.task_count > 0 ? workflow_run_submit : submit_task)(n, now, one, run, &id);
 	if (rc < 0)
 		return rc;
-	if (slot_ns % CRON_SECOND_NS == 0) /* Other times are those of slot_by_hand(). */
+	if (slot_ns % CRON_SECOND_NS == 0) { /* Other times are those of slot_by_hand(). */
+		history_note_run(one, slot_ns);
 		spans_add(&slots->ran, slot_ns, slots->decided_ns);
+	}
 	schedule_skips_ran(n, now, one, slot_ns);
 	slots->runs++;
 	slots->last_ns = slot_ns;
@@ -335,6 +352,11 @@ int schedule_submit_file(struct dtss_node *n, struct dtss_time now, struct node_
 	return rc == 0 ? schedule_save(n, now, one) : rc;
 }
 
+static int signal_is_boot(const char *name)
+{
+	return strncmp(name, SIGNAL_BOOT, strlen(SIGNAL_BOOT)) == 0;
+}
+
 int schedule_signal(struct dtss_node *n, struct dtss_time now, struct node_schedule *one, uint64_t number,
 		    const struct signal *signal)
 {
@@ -346,9 +368,9 @@ int schedule_signal(struct dtss_node *n, struct dtss_time now, struct node_sched
 	backlog = schedule_backlog(n, one);
 	if (backlog < 0)
 		rc = backlog;
-	else if (slots->paused)
+	else if (slots->paused && signal_is_boot(signal->name)) /* After a resume, it would run once for each boot. */
 		schedule_skip(n, now, one, signal->at_ns, DTSS_SLOT_PAUSED);
-	else if (node_pause_by_operator(&n->pause) ||
+	else if (slots->paused || node_pause_by_operator(&n->pause) ||
 		 (one->plan.def.overlap != DTSS_OVERLAP_QUEUE && (rc = schedule_awaits_report(n, now, one)) != 0))
 		rc = rc < 0 ? rc : DTSS_E_FULL; /* The schedule owes the run, as if its queue were full. */
 	else if (schedule_is_full(n, one) && one->plan.def.overlap == DTSS_OVERLAP_SKIP && backlog == BACKLOG_NONE)
@@ -404,6 +426,12 @@ static int schedule_rewind(struct dtss_node *n, struct node_schedule *one, int64
 	return 1;
 }
 
+/* While a restored scheduler waits for its agents, a time that would hide a lost file waits too. Later it is skipped. */
+static int schedule_is_suspended(const struct dtss_node *n, const struct node_schedule *one)
+{
+	return node_pause_by_operator(&n->pause) || (one->awaits_watcher && n->pause.reasons & DTSS_PAUSE_RESTORE);
+}
+
 /* One decision, and what follows from it. 1: there may be more at once; 0: it waits; DTSS_E_NOMEM. */
 static int schedule_step(struct dtss_node *n, struct dtss_time now, struct node_schedule *one)
 {
@@ -417,7 +445,7 @@ static int schedule_step(struct dtss_node *n, struct dtss_time now, struct node_
 	rc = schedule_rewind(n, one, now.wall_ns);
 	if (rc == 0)
 		rc = schedule_each(n, now, one);
-	if (rc == 0 && node_pause_by_operator(&n->pause) && !one->is_ending) {
+	if (rc == 0 && schedule_is_suspended(n, one) && !one->is_ending) {
 		one->due_ns = now.wall_ns + SCHEDULE_PAUSED_NS;
 		return 0;
 	}
@@ -434,7 +462,7 @@ static int schedule_step(struct dtss_node *n, struct dtss_time now, struct node_
 		timetable_decide(&t, wall_ns, &d);
 		one->due_ns = d.slot_ns;
 		if (d.what == DECIDE_WAIT) {
-			if (((one->slots.queued_ns != 0 && !one->slots.paused) || one->owed.count > 0) &&
+			if ((one->slots.queued_ns != 0 || one->owed.count > 0) && !one->slots.paused &&
 			    one->due_ns > now.wall_ns + SCHEDULE_QUEUED_NS)
 				one->due_ns = now.wall_ns + SCHEDULE_QUEUED_NS;
 			return 0;
@@ -495,6 +523,7 @@ int node_schedules_run(struct dtss_node *n, struct dtss_time now)
 	struct node_schedules *all = &n->ops->schedules;
 	int budget = SCHEDULE_STEP_MAX, rc = 0;
 
+	all->is_restored |= (n->pause.reasons & DTSS_PAUSE_RESTORE) != 0;
 	schedules_follow(all, now.wall_ns);
 	schedule_zones_look(n, now);
 	rc = schedule_signals_run(n, now);

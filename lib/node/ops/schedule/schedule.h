@@ -48,22 +48,30 @@ struct expectation {
 	int is_overdue;   /* 1: its notification has been submitted. */
 };
 
+/* What a leader has learned about the past times of a schedule. It is not stored; see schedule_history.h. */
+struct known_past {
+	struct span unused; /* No time in it has ever had a run. All zero: none is known. */
+	int is_incomplete;  /* 1: some runs are no longer stored. */
+};
+
 struct node_schedule {
 	struct plan plan;
 	struct slots slots;
 	struct owed_runs owed;
 	struct expectation expect;
+	struct known_past history;
 	struct each_live *each; /* of one for each worker of a tag, by worker */
 	size_t each_count, each_cap;
-	int64_t each_in_order_ns;     /* a past scheduled time whose tasks wait for the earlier ones; 0: none */
-	int each_has_backlog;         /* 1: a worker may have unfinished tasks that are older than its entry in each */
+	int64_t each_in_order_ns; /* the time of a backfill or manual run whose tasks wait for the earlier ones; 0: none */
+	int each_has_backlog;     /* 1: a worker may have unfinished tasks that are older than its entry in each */
 	const struct node_zone *zone; /* NULL: UTC */
 	int64_t due_ns;               /* by the wall clock */
 	int64_t waits_since_ns;       /* since when its next time has waited for a worker's report; 0: it does not */
 	int is_ending;                /* 1: its timetable is being replaced, so no time can wait any longer */
-	int is_unlogged;              /* 1: dtss_node_skipping() has yet to report it */
-	int is_overdue_unlogged;      /* the same, after it has become overdue */
-	uint32_t overdue_waits;       /* the searches for overdue schedules in which it has waited for a report */
+	int awaits_watcher;      /* 1: it watches files, and no agent has read its count of runs from this leader. */
+	int is_unlogged;         /* 1: dtss_node_skipping() has yet to report it */
+	int is_overdue_unlogged; /* the same, after it has become overdue */
+	uint32_t overdue_waits;  /* the searches for overdue schedules in which it has waited for a report */
 	size_t heap_at;
 	int64_t admitted_ns; /* the scheduled time whose run a request has admitted and is submitting; 0: none */
 };
@@ -76,6 +84,7 @@ struct node_schedules {
 	struct node_signal *signals; /* as they came */
 	size_t signal_count;
 	int signals_due;           /* 1: one of them may have to be delivered or removed */
+	int is_restored;           /* 1: this leader has begun with a restored store. */
 	uint64_t changes;          /* of names */
 	uint64_t watched;          /* what agents are told of those for which they watch files; 0: there are none */
 	uint64_t look_ns;          /* when to read them anew; mono */
@@ -121,6 +130,11 @@ static inline struct timetable schedule_timetable(const struct node_schedule *on
 static inline int schedule_allows(const struct node_schedule *one, uint32_t warning)
 {
 	return (one->plan.task->allow & DTSS_WARNING_BIT(warning)) != 0;
+}
+
+static inline int schedule_verb_fires(uint32_t what)
+{
+	return what == DTSS_SCHEDULE_FIRE || what == DTSS_SCHEDULE_FIRE_FORCED;
 }
 
 /* 0: there is nothing that could be due. */
@@ -171,6 +185,8 @@ struct keep;
 void schedule_skip_span(struct dtss_node *n, struct dtss_time now, struct node_schedule *one, struct dtss_skip skip);
 /* Takes a time out of the records. Call it when the time gets a task, before slots.last_ns is updated. */
 void schedule_skips_ran(struct dtss_node *n, struct dtss_time now, const struct node_schedule *one, int64_t slot_ns);
+/* Returns 1 if the records show that the time was skipped, and has had no run since. */
+int schedule_has_skipped(const struct dtss_node *n, const struct node_schedule *one, int64_t slot_ns);
 void schedule_skips_delete(struct dtss_node *n, struct dtss_time now, const struct node_schedule *one);
 /* Adds the records and the warning "skipping" to a status. */
 void schedule_skips_show(const struct dtss_node *n, struct keep *k, const struct node_schedule *one,
@@ -209,8 +225,9 @@ void schedule_missing(struct dtss_node *n, struct node_request *r);
 /* Begins a change of the schedule of that name, or NULL. 1: the request was answered, as a repetition or with a refusal. */
 int schedule_change(struct dtss_node *n, struct dtss_time now, struct node_request *r, const char *name);
 
-/* schedule_fire.c. slot_ns 0: now. */
-void schedule_fire(struct dtss_node *n, struct dtss_time now, struct node_request *r, size_t at, int64_t slot_ns);
+/* schedule_fire.c. slot_ns 0: now. is_forced: also run a past time whose history is unknown. */
+void schedule_fire(struct dtss_node *n, struct dtss_time now, struct node_request *r, size_t at, int64_t slot_ns,
+		   int is_forced);
 /* Makes the requests that search for a task of that slot begin again; 0: of any slot. */
 void schedule_fires_outdate(struct dtss_node *n, int64_t slot_ns);
 
@@ -221,6 +238,12 @@ int schedule_settle(struct dtss_node *n, struct dtss_time now,
 		    struct node_schedule *one); /* decides every slot up to now */
 int schedule_submit(struct dtss_node *n, struct dtss_time now, struct node_schedule *one,
 		    const struct schedule_run *run);
+int schedule_has_unfinished_run(struct dtss_node *n, struct node_schedule *one); /* 1 or 0; not for def.each */
+/*
+ * After a restore, an agent finds the files whose runs were lost by the schedule's count of runs, and each other run would hide
+ * one of them. Returns 1 if the schedule must therefore start no run yet, except for a file.
+ */
+int schedule_must_keep_count(const struct dtss_node *n, const struct node_schedule *one);
 /* Cancels a task that a new run replaces, unless it has finished. Without memory, the batch is discarded with the new run. */
 void schedule_cancel_task(struct dtss_node *n, struct dtss_time now, const struct node_schedule *one, uint64_t task);
 /* Applies the overlap rule cancel_old. runs is slots.runs from before the submit. */
@@ -251,8 +274,6 @@ void schedule_each_free(struct dtss_node *n, struct node_schedule *one);
 int schedule_signal_put(struct dtss_node *n, struct dtss_time now, const char *name, const char *payload,
 			size_t *ret_count,
 			size_t *ret_tasks); /* 0 and how many schedules have it; DTSS_E_FULL, DTSS_E_NOMEM */
-/* Warns the sender if a paused schedule will drop the signal. Returns 1 if it has answered the request with an error. */
-int schedule_signal_warn(struct dtss_node *n, struct node_request *r, const char *name);
 int schedule_has_signal(const struct node_schedule *one, const char *name); /* 1: the signal starts a run of it. */
 int schedule_signals_run(struct dtss_node *n, struct dtss_time now);        /* one step, if any is due; DTSS_E_NOMEM */
 /* Follows the oldest signal that it owes a run. 1: it did; 0: there is none, or still no room; DTSS_E_NOMEM. */

@@ -3,6 +3,7 @@
 #include "base/hash.h"
 #include "base/text.h"
 #include "codec/turn.h"
+#include "cron/cron.h"
 #include "node/ops/ops.h"
 
 /*
@@ -206,8 +207,10 @@ int schedule_each(struct dtss_node *n, struct dtss_time now, struct node_schedul
 	if (each_live(n, one, number, &live) != 0)
 		return DTSS_E_NOMEM;
 	if (one->each_in_order_ns == slots->each_ns) {
-		run.in_order = 1;
-		run.backlog = BACKLOG_BACKFILL;
+		const int is_backfill = slots->each_ns % CRON_SECOND_NS == 0; /* See slot_by_hand(). */
+
+		run.in_order = is_backfill || live != 0;
+		run.backlog = is_backfill ? BACKLOG_BACKFILL : BACKLOG_NONE;
 	} else if (live != 0 && one->plan.def.overlap == DTSS_OVERLAP_SKIP &&
 		   one->each[each_at(one, number)].backlog != BACKLOG_NONE) {
 		schedule_run_delay(&run, one->each[each_at(one, number)].backlog);

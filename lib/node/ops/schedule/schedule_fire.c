@@ -4,6 +4,7 @@
 #include "codec/scope.h"
 #include "cron/cron.h"
 #include "node/ops/flow/after_run.h"
+#include "node/ops/schedule/schedule_history.h"
 #include "node/ops/task/admission.h"
 
 /*
@@ -13,6 +14,7 @@
  *	          ▲                                                                  │
  *	          └───────────── another request fired that slot meanwhile ──────────┘
  *
+ * A time whose run may have been removed is refused; see schedule_history.h.
  * The schedule itself comes back to a slot only when the clock is set back, and then the search begins again, too.
  */
 #define FIRE_PAGE 100 /* tasks of history that one step looks at */
@@ -26,6 +28,9 @@ struct node_fire {
 	uint64_t after;      /* history was searched up to this id */
 	int has_runs;        /* 1: the runs of workflows have records, which are searched last. */
 	int outdated;        /* 1: the slot may have got a task since the search began */
+	int may_repeat; /* 1: the request is forced, or the time's earlier run is stored and was cancelled or replaced. */
+	int is_counting; /* 1: the search has ended, and the census has begun. */
+	struct census census;
 };
 
 static node_resume schedule_fire_resume;
@@ -64,6 +69,10 @@ static int fire_check(struct dtss_node *n, struct node_request *r, const struct 
 	if (plan_needs_file(&one->plan.def)) {
 		node_answer_invalid(n, r, "name",
 				    "a schedule that can run without a file, but this one uses {} for a file path");
+	} else if (schedule_must_keep_count(n, one)) {
+		node_answer_error(n, r, DTSS_E_STATE, "name",
+				  "a schedule whose agent has checked for lost files since the restore; start that "
+				  "agent, or edit the schedule if it is gone");
 	} else if (node_store_is_full(n)) {
 		node_answer_full(n, r, DTSS_E_FULL);
 	} else if (r->keep.failed) {
@@ -92,6 +101,14 @@ static int fire_each(struct dtss_node *n, struct dtss_time now, struct node_sche
 	return rc;
 }
 
+/* Returns 1 if the new run must wait until the schedule's earlier runs have finished. */
+static int fire_takes_turns(struct dtss_node *n, struct node_schedule *one, int is_past, int is_run)
+{
+	if (one->plan.def.overlap == DTSS_OVERLAP_ALLOW)
+		return 0;
+	return is_past || is_run || one->plan.def.each != NULL || schedule_has_unfinished_run(n, one);
+}
+
 static void fire_submit(struct dtss_node *n, struct dtss_time now, struct node_request *r, size_t at, int64_t slot_ns)
 {
 	struct node_schedule *one = n->ops->schedules.names[at];
@@ -100,7 +117,7 @@ static void fire_submit(struct dtss_node *n, struct dtss_time now, struct node_r
 	const struct slots before = one->slots;
 	struct dtss_run overridden;
 	const struct schedule_run run = { .slot_ns = slot_ns,
-					  .in_order = (is_past || is_run) && def->overlap != DTSS_OVERLAP_ALLOW,
+					  .in_order = fire_takes_turns(n, one, is_past, is_run),
 					  .backlog = is_past ? BACKLOG_BACKFILL : BACKLOG_NONE,
 					  .trigger = is_past ? DTSS_TRIGGER_BACKFILL : DTSS_TRIGGER_MANUAL,
 					  .overridden = r->workflow != NULL ? &overridden : NULL };
@@ -137,9 +154,29 @@ static void fire_submit(struct dtss_node *n, struct dtss_time now, struct node_r
 
 static struct dtss_task_filter fire_filter(const struct node_fire *fire)
 {
-	return (struct dtss_task_filter){
-		.limit = FIRE_PAGE, .after = fire->after, .label_name = SLOT_LABEL, .label_value = fire->slot
-	};
+	return (struct dtss_task_filter){ .limit = FIRE_PAGE,
+					  .after = fire->after,
+					  .label_name = fire->is_counting ? SLOT_LABEL_SCHEDULE : SLOT_LABEL,
+					  .label_value = fire->is_counting ? fire->name : fire->slot };
+}
+
+static void fire_count_task(struct node_fire *fire, const struct dtss_task_view *view)
+{
+	const char *slot = slot_label(view->spec, SLOT_LABEL);
+	const int is_first_try = view->retry_of.v == 0 && view->spec->array_of == 0;
+	const uint64_t run = workflow_run_of_label(view->spec);
+	int64_t slot_ns;
+
+	if (slot == NULL || !slot_parse(slot, &slot_ns) || scope_hash(view->spec->owner) != fire->owner)
+		return;
+	if (run != 0 ? run == view->id.v : is_first_try)
+		census_count(&fire->census, view->id.v, view->created_ns, slot_ns);
+}
+
+static void fire_count_run(struct node_request *r, const struct dtss_run *run)
+{
+	if (scope_hash(run->owner) == OP_FIRE(r)->owner)
+		census_count(&OP_FIRE(r)->census, run->id, run->created_ns, run->scheduled_ns);
 }
 
 /* Of a task that has the slot: DTSS_E_CONFLICT, which the answer explains, if it has the schedule too. */
@@ -154,8 +191,10 @@ static int fire_compare(struct node_request *r, const struct dtss_task_view *vie
 	if (OP_FIRE(r)->has_runs && workflow_run_of_label(view->spec) != 0)
 		return 0; /* The record of its run decides. */
 	if (view->state == DTSS_TASK_CANCELLED && workflow_run_of_label(view->spec) == 0 &&
-	    slot_label(view->spec, backlog_label(BACKLOG_BACKFILL)) != NULL)
+	    slot_label(view->spec, backlog_label(BACKLOG_BACKFILL)) != NULL) {
+		OP_FIRE(r)->may_repeat = 1;
 		return 0;
+	}
 	snprintf(expected, sizeof expected, "a scheduled time that has no task yet, but it has task %llu",
 		 (unsigned long long)view->id.v);
 	node_answer_words(r, &problem);
@@ -183,7 +222,10 @@ static int fire_search_page(struct dtss_node *n, struct node_request *r, const s
 		rc = dtss_task_view_decode(done->u.rows.records + at, done->u.rows.count - at, &n->mem, &view, &used);
 		if (rc < 0)
 			return rc;
-		rc = fire_compare(r, view);
+		if (OP_FIRE(r)->is_counting)
+			fire_count_task(OP_FIRE(r), view);
+		else
+			rc = fire_compare(r, view);
 		dtss_task_view_free(view, &n->mem);
 	}
 	if (rc == 0 && done->u.rows.next != 0 && done->u.rows.next <= OP_FIRE(r)->after)
@@ -214,6 +256,7 @@ static void fire_search(struct dtss_node *n, struct dtss_time now, struct node_r
 
 	OP_FIRE(r)->after = 0;
 	OP_FIRE(r)->outdated = 0;
+	OP_FIRE(r)->is_counting = 0;
 	OP_FIRE(r)->has_runs = node_runs_ready(n);
 	if (rc == 0)
 		rc = fire_search_engine(n, r);
@@ -226,6 +269,41 @@ static void fire_search(struct dtss_node *n, struct dtss_time now, struct node_r
 		node_hold(n, r, schedule_fire_resume);
 	else
 		fire_ask(n, r);
+}
+
+static void fire_count(struct dtss_node *n, struct node_request *r, const struct node_schedule *one)
+{
+	struct node_fire *fire = OP_FIRE(r);
+
+	fire->census = census_begin(n, one, fire->slot_ns);
+	fire->is_counting = 1;
+	fire->after = 0;
+	r->resume = schedule_fire_resume;
+	if (!node_hold_unless_stored(n, r, schedule_fire_resume))
+		node_queue_push(&n->later, r);
+}
+
+/* The time has no stored run. */
+static void fire_decide(struct dtss_node *n, struct dtss_time now, struct node_request *r, size_t at)
+{
+	struct node_schedule *one = n->ops->schedules.names[at];
+	const struct node_fire *fire = OP_FIRE(r);
+	enum history history = HISTORY_NO_RUN;
+
+	if (fire->is_counting)
+		history = census_end(&fire->census, one);
+	else if (!fire->may_repeat)
+		history = history_of(n, one, fire->slot_ns);
+	if (history == HISTORY_NEEDS_CENSUS) {
+		fire_count(n, r, one);
+	} else if (history == HISTORY_UNKNOWN) {
+		node_answer_because(n, r, DTSS_E_STATE, DTSS_REASON_HISTORY_UNKNOWN, "slot",
+				    "a time that is known to have had no run, but earlier runs were removed from the "
+				    "history or have another owner; to run it anyway, use --force");
+	} else {
+		schedule_fires_outdate(n, fire->slot_ns);
+		fire_submit(n, now, r, at, fire->slot_ns);
+	}
 }
 
 /* The search has ended with rc. The same request may have come again meanwhile, and the schedule may have gone. */
@@ -246,9 +324,28 @@ static void fire_conclude(struct dtss_node *n, struct dtss_time now, struct node
 	} else if (OP_FIRE(r)->outdated) {
 		fire_search(n, now, r, one);
 	} else {
-		schedule_fires_outdate(n, OP_FIRE(r)->slot_ns);
-		fire_submit(n, now, r, at, OP_FIRE(r)->slot_ns);
+		fire_decide(n, now, r, at);
 	}
+}
+
+static void fire_runs_counted(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			      const struct dtss_store_done *done)
+{
+	(void)done;
+	fire_conclude(n, now, r, 0);
+}
+
+/* The records of a workflow's runs outlast their tasks. */
+static void fire_count_stored(struct dtss_node *n, struct node_request *r)
+{
+	size_t at;
+	const struct node_schedule *one = schedule_find(n, OP_FIRE(r)->name, &at);
+
+	if (one != NULL && one->plan.def.task_count > 0 && OP_FIRE(r)->has_runs)
+		run_list_each(n, r, &(struct dtss_run_request){ .schedule = OP_FIRE(r)->name, .limit = DTSS_LIST_MAX },
+			      fire_count_run, fire_runs_counted);
+	else
+		fire_ask(n, r);
 }
 
 static void fire_runs_listed(struct dtss_node *n, struct dtss_time now, struct node_request *r,
@@ -260,24 +357,28 @@ static void fire_runs_listed(struct dtss_node *n, struct dtss_time now, struct n
 
 	(void)done;
 	for (size_t i = 0; rc == 0 && i < page->count; i++) {
-		if (scope_hash(page->runs[i]->owner) != OP_FIRE(r)->owner ||
-		    (page->runs[i]->created_ns <= OP_FIRE(r)->replaced_ns && !run_is_active(page->runs[i])))
+		const struct dtss_run *run = page->runs[i];
+		const int is_replaced = run->created_ns <= OP_FIRE(r)->replaced_ns && !run_is_active(run);
+
+		if (scope_hash(run->owner) != OP_FIRE(r)->owner)
 			continue;
+		if (run->state == DTSS_RUN_CANCELLED || is_replaced) {
+			OP_FIRE(r)->may_repeat = 1;
+			continue;
+		}
 		(void)snprintf(expected, sizeof expected, "a scheduled time that has no run yet, but it has run %.100s",
-			       page->runs[i]->name);
+			       run->name);
 		node_answer_words(r, &(struct dtss_problem){ "slot", expected, 0 });
 		rc = DTSS_E_CONFLICT;
 	}
 	fire_conclude(n, now, r, rc);
 }
 
-/* A time whose run was cancelled can run again. */
 static void fire_search_runs(struct dtss_node *n, struct node_request *r)
 {
 	const struct dtss_run_request query = { .schedule = OP_FIRE(r)->name,
 						.from_ns = OP_FIRE(r)->slot_ns,
 						.to_ns = OP_FIRE(r)->slot_ns + 1,
-						.states = ~(1U << DTSS_RUN_CANCELLED),
 						.limit = FIRE_PAGE };
 
 	run_list(n, r, &query, 0, fire_runs_listed);
@@ -288,10 +389,13 @@ static void schedule_fire_resume(struct dtss_node *n, struct dtss_time now, stru
 				 const struct dtss_store_done *done)
 {
 	int rc = done != NULL ? fire_search_page(n, r, done) : 0;
+	const int searches_runs = OP_FIRE(r)->has_runs && n->ops->runs.count > 0 && !OP_FIRE(r)->is_counting;
 
-	if (done == NULL) {
+	if (done == NULL && OP_FIRE(r)->is_counting) {
+		fire_count_stored(n, r);
+	} else if (done == NULL) {
 		fire_ask(n, r);
-	} else if (rc == 0 && done->u.rows.next == 0 && OP_FIRE(r)->has_runs && n->ops->runs.count > 0) {
+	} else if (rc == 0 && done->u.rows.next == 0 && searches_runs) {
 		fire_search_runs(n, r);
 	} else if (rc != 0 || done->u.rows.next == 0) {
 		fire_conclude(n, now, r, rc);
@@ -301,7 +405,8 @@ static void schedule_fire_resume(struct dtss_node *n, struct dtss_time now, stru
 	}
 }
 
-void schedule_fire(struct dtss_node *n, struct dtss_time now, struct node_request *r, size_t at, int64_t slot_ns)
+void schedule_fire(struct dtss_node *n, struct dtss_time now, struct node_request *r, size_t at, int64_t slot_ns,
+		   int is_forced)
 {
 	struct node_schedule *one = n->ops->schedules.names[at];
 
@@ -323,6 +428,7 @@ void schedule_fire(struct dtss_node *n, struct dtss_time now, struct node_reques
 	slot_text(OP_FIRE(r)->slot, slot_ns);
 	OP_FIRE(r)->slot_ns = slot_ns;
 	OP_FIRE(r)->replaced_ns = n->cells != NULL && n->ops->cells->is_lookup(r) ? one->slots.created_ns : INT64_MIN;
+	OP_FIRE(r)->may_repeat = is_forced || OP_FIRE(r)->replaced_ns != INT64_MIN;
 	OP_FIRE(r)->owner = scope_hash(one->plan.def.task->owner);
 	fire_search(n, now, r, one);
 }

@@ -443,8 +443,10 @@ static void schedule_file(struct dtss_node *n, struct dtss_time now, struct node
 static void schedule_take_signal(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 				 const struct dtss_schedule_request *request)
 {
-	struct dtss_problem full = { "signal", "fewer pending signals (too many runs are waiting for space in a queue)",
-				     0 };
+	struct dtss_problem full = {
+		"signal",
+		"fewer pending signals (too many runs are waiting for space in a queue, or for a paused schedule)", 0
+	};
 	size_t count = 0, tasks = 0;
 	int rc;
 
@@ -452,8 +454,6 @@ static void schedule_take_signal(struct dtss_node *n, struct dtss_time now, stru
 		node_answer_invalid(n, r, "payload", "at most 65536 bytes");
 		return;
 	}
-	if (schedule_signal_warn(n, r, request->name))
-		return;
 	rc = schedule_signal_put(n, now, request->name, request->payload, &count, &tasks);
 	if (rc == DTSS_E_FULL)
 		node_answer_words(r, &full);
@@ -492,7 +492,7 @@ static int schedule_refuse_workflow(struct dtss_node *n, struct node_request *r,
 	if (defines && request->schedule != NULL && size_import(&def, sizeof def, request->schedule) == 0 &&
 	    def.task_count > 0)
 		return 0;
-	if (request->what == DTSS_SCHEDULE_FIRE && r->workflow->source == NULL)
+	if (schedule_verb_fires(request->what) && r->workflow->source == NULL)
 		return 0;
 	node_answer_invalid(n, r, "parameters",
 			    "only a schedule that runs a workflow can have a source and parameters");
@@ -554,8 +554,8 @@ void node_schedule_request(struct dtss_node *n, struct dtss_time now, struct nod
 		schedule_remove(n, now, r, one, at);
 	else if (request.what == DTSS_SCHEDULE_PAUSE || request.what == DTSS_SCHEDULE_RESUME)
 		schedule_pause(n, now, r, one, at, request.what == DTSS_SCHEDULE_PAUSE);
-	else if (request.what == DTSS_SCHEDULE_FIRE)
-		schedule_fire(n, now, r, at, request.slot_ns);
+	else if (schedule_verb_fires(request.what))
+		schedule_fire(n, now, r, at, request.slot_ns, request.what == DTSS_SCHEDULE_FIRE_FORCED);
 	else if (request.what == DTSS_SCHEDULE_FILE)
 		schedule_file(n, now, r, one, at, &request);
 	else if (request.what == DTSS_SCHEDULE_GET)

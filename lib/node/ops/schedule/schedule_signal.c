@@ -4,7 +4,6 @@
 #include <string.h>
 #include "codec/scope.h"
 #include "core/driver.h"
-#include "node/kernel/warn.h"
 #include "node/ops/ops.h"
 
 /*
@@ -15,8 +14,8 @@
  *
  * So after a crash none is asked twice, and none is left out.
  *
- * A schedule whose queue is full owes the run, and those of its later signals, which it follows in their order when there is
- * room. The signal goes on to the others at once, for it may be what frees the queue, but stays stored while a run is owed.
+ * A schedule that is paused, or whose queue is full, owes the run and those of its later signals, and submits them in order when
+ * it can. The signal goes on to the others at once, for it may be what frees the queue, but stays stored while a run is owed.
  * Nothing else is stored: a new leader delivers every stored signal again, and so learns who owes what.
  */
 #define SIGNAL_LOOKS_MAX 10000 /* schedules that are looked at in one round */
@@ -113,27 +112,6 @@ int schedule_signals_load(struct dtss_node *n)
 int schedule_has_signal(const struct node_schedule *one, const char *name)
 {
 	return one->plan.def.signal != NULL && scope_reaches(name, one->plan.def.signal, one->plan.def.task->owner);
-}
-
-int schedule_signal_warn(struct dtss_node *n, struct node_request *r, const char *name)
-{
-	char message[DTSS_WARNING_LEN_MAX + 1];
-
-	for (size_t i = 0; i < n->ops->schedules.count; i++) {
-		const struct node_schedule *one = n->ops->schedules.names[i];
-
-		if (!one->slots.paused || !schedule_has_signal(one, name) ||
-		    schedule_allows(one, DTSS_WARNING_SIGNAL_DROPPED) ||
-		    !dtss_principal_may_schedule(r->principal, DTSS_RIGHT_READ, &one->plan.def))
-			continue;
-		(void)snprintf(message, sizeof message,
-			       "schedule %s is paused and drops this signal; run dtss schedule resume, and send the "
-			       "signal again",
-			       one->plan.def.name);
-		if (node_warn(n, r, NULL, 0, DTSS_WARNING_SIGNAL_DROPPED, message))
-			return 1;
-	}
-	return 0;
 }
 
 static int signal_store(struct dtss_node *n, struct dtss_time now, const struct signal *signal)

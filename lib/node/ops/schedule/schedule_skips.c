@@ -34,6 +34,18 @@ static void skips_store(struct dtss_node *n, struct dtss_time now, const struct 
 		   schedule_save_prepare(n, one) != 0;
 }
 
+int schedule_has_skipped(const struct dtss_node *n, const struct node_schedule *one, int64_t slot_ns)
+{
+	const struct timetable t = schedule_timetable(one);
+	struct skips skips;
+
+	skips_load(n, one, &skips);
+	for (const struct dtss_skip *skip = skips.at; skip < skips.at + skips.count; skip++)
+		if (skip->first_ns <= slot_ns && slot_ns <= skip->last_ns && skip_is_fillable(skip, &t))
+			return 1;
+	return 0;
+}
+
 void schedule_skips_delete(struct dtss_node *n, struct dtss_time now, const struct node_schedule *one)
 {
 	char name[SCHEDULE_NAME_MAX];

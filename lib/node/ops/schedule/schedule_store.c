@@ -73,6 +73,7 @@ static int load_one(struct dtss_node *n, struct dtss_time now, const char *name,
 	if (rc == 0)
 		rc = schedule_each_load(n, one);
 	one->due_ns = now.wall_ns;
+	one->awaits_watcher = rc == 0 && signal_is_file(one->plan.def.signal);
 	if (rc == 0)
 		rc = schedule_reserve(n);
 	if (rc == 0)
@@ -108,6 +109,7 @@ int node_schedules_load(struct dtss_node *n, struct dtss_time now)
 	DTSS_ASSERT(n->ops->schedules.count == 0);
 	schedule_fires_outdate(n, 0); /* Another node may have led since they began. */
 	n->ops->schedules.looked_ns = now.wall_ns;
+	n->ops->schedules.is_restored = 0;
 	n->ops->schedules.task = n->mem.alloc(n->mem.ctx, sizeof *n->ops->schedules.task);
 	if (n->ops->schedules.task == NULL)
 		return DTSS_E_NOMEM;

@@ -133,9 +133,14 @@ void schedule_list(struct dtss_node *n, struct dtss_time now, struct node_reques
 	views = keep_array(&r->keep, count, sizeof *views);
 	r->answer.u.schedules.views = views;
 	r->answer.u.schedules.count = views != NULL ? count : 0;
-	for (; views != NULL && count > 0; at++)
-		if (list_has(r, all->names[at], request->signal))
-			view_make(n, now, r, views++, all->names[at], NULL), count--;
+	for (; views != NULL && count > 0; at++) {
+		if (!list_has(r, all->names[at], request->signal))
+			continue;
+		view_make(n, now, r, views++, all->names[at], NULL);
+		count--;
+		if (signal_is_file(request->signal)) /* Agents ask in this way. */
+			all->names[at]->awaits_watcher = 0;
+	}
 	while (i < all->count && !list_has(r, all->names[i], request->signal))
 		i++;
 	r->answer.u.schedules.more = i < all->count;
