@@ -277,7 +277,7 @@ int command_schedule_edit(struct cli *cli)
 	if (rc == 0 && owner && task_number(call.json, "runs") > 0 &&
 	    strcmp(owner, task_text(json_schedule_task(old, 0), "owner")) != 0)
 		say("note: earlier runs keep their owner; if %s may not read them, its reruns omit them and its backfills "
-		    "repeat them, even those that succeeded; an admin or operator can repair them, but not with --latest",
+		    "refuse their times; an admin or operator can repair them, but not with --latest",
 		    owner);
 	json_decref(definition);
 	json_decref(old);

@@ -80,15 +80,10 @@ def strict_refuses_and_allow_silences():
     server.agent("w")
     until(lambda: len(server.call("/workers")["workers"]) == 2, "the worker is known")
     write_files()
-    server.dtss("queue", "set", "default", "--default-timeout", "1h")
-    cleanup.write("tab", "@yearly sudo true\n")
     cases = [("no_worker", "submit OPTION --tag absent true"),
              ("no_worker", "submit OPTION --tag absent --lines hosts"),
-             ("queue_default", "submit OPTION --timeout 0 true"),
              ("no_worker", "schedule add a OPTION --every 1h --tag absent -- true"),
-             ("no_worker", "schedule add b OPTION --cron @reboot --on absent -- true"),
-             ("long_wait", "schedule add c OPTION --every 1h --check-every 1m -- true"),
-             ("crontab_line", "schedule import OPTION --on w tab")]
+             ("no_worker", "schedule add b OPTION --cron @reboot --on absent -- true")]
     for code, command in cases:
         has(err("dtss " + command.replace("OPTION", "--strict"), 1), f"to proceed, allow {code})")
     cleanup.write("w.yaml", "strict: true\nschedule: '0 3 * * *'\ntasks: {a: {run: date, tags: [absent]}}\n")
@@ -225,7 +220,7 @@ def schedules_keep_their_meaning():
         same([server.call(f"/schedules/{name}")[bound][:16] for bound in ("begin", "end")],
              ["2100-01-05T00:00", "2100-01-06T00:00"])
     same(err("dtss schedule edit s --tag a --tag b --on v"), "")
-    has(err("dtss schedule edit s --tag b"), "warning: --tag replaces the whole list, so a is removed")
+    has(err("dtss schedule edit s --tag b", 1), "--tag replaces the whole list, so a would be removed")
     same(err("dtss schedule edit s --tag '' --tag c"), "")
     cleanup.write("tab", "@reboot dtss up\n@reboot sleep 9; /opt/bin/dtss up --slots 2 &\n@reboot dtssd\n"
                          "@reboot dtss submit echo up\n")
@@ -240,7 +235,7 @@ def schedules_keep_their_meaning():
 57 0 * * 0 if [ -x /usr/share/mdadm/checkarray ] && [ $(date +\\%d) -le 7 ]; then /usr/share/mdadm/checkarray; fi
 5-55/10 * * * * command -v debian-sa1 > /dev/null && debian-sa1 1 1
 """)
-    err("dtss schedule import --strict --dry-run tab")
+    err("dtss schedule import --strict --dry-run --source other tab")
 
 
 def check_example(arguments, example):

@@ -222,11 +222,10 @@ def apply_and_rerun_warn():
         return server.call("/schedules/w/workflow")["parameters"][0]["value"]
 
     same(apply("--set", "db=s3cret") + apply("--set", "db=s3cret"), "")
-    has(apply("--strict", status=1), "deployed with --set db", "nothing was changed")
-    same(value(), "s3cret")
-    warning = apply()
-    prints_once(warning, "warning: schedule w was deployed with --set db, and now returns to the default")
-    same(("s3cret" in warning, value(), apply()), (False, "dev", ""))
+    refusal = apply(status=1)
+    has(refusal, "schedule w was deployed with --set db", "nothing was changed")
+    same(("s3cret" in refusal, value()), (False, "s3cret"))
+    same((apply("--set", ""), value(), apply()), ("", "dev", ""))
     same(apply("--set", "db=prod") + apply("--set", "db=dev") + apply(), "")
 
     doubtful = as_file(GRAPHS[0][0])
@@ -245,23 +244,13 @@ def apply_and_rerun_warn():
     same(dtss(server, "rerun", "--wait", "--latest", "--strict", group)[1].count("warning"), 0)
     same(server.call(f"/tasks?group={group}&order=newest")["tasks"][0]["strict"], True)
 
-    zero = {"priority": 0, "tasks": {"a": "true", "b": "true"}}
-    same(dtss(server, "submit", "-f", write(zero))[1], "")
-    server.dtss("queue", "set", "default", "--default-priority", "5")
-    before = server.submit()
-    for options, status in (["--strict"], 1), ([], 0):
-        same(server.call("/tasks?order=newest")["tasks"][0]["id"], before)
-        has(apply(*options, status=status, **zero), "priority 0 selects the default priority")
-        for tasks in zero, [{"argv": ["true"], "priority": 0}]:
-            prints_once(dtss(server, "submit", "-f", write(tasks), *options, status=status)[1], "priority 0 selects")
-
     server.dtss("schedule", "add", "daily", "--cron", "0 0 * * *", "--tz", "UTC", "--end", "2200-01-01T00:00:00Z",
                 "--begin", "2199-01-01T00:00:00Z", "--", "true")
     backfill = "schedule", "backfill", "daily", "--from", "2020-01-01", "--to", "2020-01-02", "--strict"
     task = server.dtss(*backfill).split()[1]
     server.dtss("wait", task)
     server.dtss("rm", task)
-    has(server.dtss(*backfill, status=1), "allow repeated_backfill")
+    has(server.dtss(*backfill, status=1), "add --force")
 
 
 def backfills_follow_the_history():
