@@ -16,6 +16,7 @@
 #include "dtss/run/dry_run.h"
 #include "dtss/run/mistakes.h"
 #include "dtss/select/indices.h"
+#include "dtss/spec/affinity.h"
 #include "dtss/spec/caller.h"
 #include "dtss/spec/jobs.h"
 #include "dtss/spec/needs.h"
@@ -263,6 +264,8 @@ static int submit_jobs(struct cli *cli, struct call *call, char *text, size_t le
 	rc = cli->lines && (caller_place(cli) != 0 || caller_env(cli) != 0) ? -1 : 0;
 	if (rc == 0 && (rc = mistakes_check_programs(cli->task, cli->task, 0)) == 0)
 		rc = jobs_read(cli, &jobs, text, len);
+	if (rc == 0)
+		rc = affinity_request_jobs(cli, &jobs);
 	if (rc == 0 && (rc = needs_refuse(cli)) == 0)
 		rc = uploads_resolve(cli, cli->task, NULL, UPLOADS_SEND);
 	count = jobs.count;
@@ -443,7 +446,7 @@ int command_submit(struct cli *cli)
 	if (cli->file && json_object_size(cli->task) > keys)
 		return options_refuse(
 			"dtss submit",
-			"put task options in the file; --key, --env and --set are the only ones that --file accepts, besides --shared, --strict and --allow");
+			"put task options in the file; --key, --env and --set are the only ones that --file accepts, besides --shared, --anywhere, --strict and --allow");
 	if (cli->on && !has_command)
 		return options_refuse("dtss submit", "--on-each requires a command, not --file or --lines");
 	if (!cli->file && submit_check_set(cli) != 0)

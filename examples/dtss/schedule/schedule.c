@@ -21,6 +21,7 @@
 #include "dtss/run/complete.h"
 #include "dtss/run/mistakes.h"
 #include "dtss/schedule/directory.h"
+#include "dtss/spec/affinity.h"
 #include "dtss/spec/caller.h"
 #include "dtss/spec/needs.h"
 #include "dtss/view/schedule.h"
@@ -93,6 +94,13 @@ int schedule_put(struct cli *cli, struct call *call, json_t *schedule, int is_ne
 	return rc;
 }
 
+/* An edit that leaves the programs and their directory alone is not refused for them. */
+static int sets_programs(const struct cli *cli)
+{
+	return !(cli->command->flags & COMMAND_EDITS) || cli->file || cli->operand_count > 1 ||
+	       json_object_get(cli->given, "cwd") || json_object_get(cli->given, "notify-run");
+}
+
 int schedule_warn(const struct cli *cli, const json_t *schedule, int is_stored)
 {
 	int rc = 0, checks = is_stored;
@@ -102,7 +110,7 @@ int schedule_warn(const struct cli *cli, const json_t *schedule, int is_stored)
 	for (size_t i = 0; i < json_schedule_task_count(schedule); i++)
 		checks |= json_is_true(json_object_get(json_schedule_task(schedule, i), "strict"));
 	/* In a workflow, an earlier task may create the program of a later one. */
-	for (size_t i = 0; !is_stored && rc == 0 && i < json_schedule_task_count(schedule); i++)
+	for (size_t i = 0; !is_stored && sets_programs(cli) && rc == 0 && i < json_schedule_task_count(schedule); i++)
 		rc = mistakes_check_programs(json_schedule_task(schedule, i), json_schedule_task(schedule, i),
 					     !json_object_get(schedule, "tasks"));
 	for (size_t i = 0; checks && rc == 0 && i < json_schedule_task_count(schedule); i++)
@@ -474,8 +482,9 @@ int command_schedule_add(struct cli *cli)
 	if (rc == 0 && !has_trigger(cli))
 		return refuse_without_trigger(cli);
 	if (rc == 0 &&
-	    (schedule_bind(cli->schedule) != 0 || schedule_take_times(cli, cli->schedule) != 0 ||
-	     (!cli->file && unused_input_refuse(cli->task) != 0) || schedule_warn(cli, cli->schedule, 0) != 0))
+	    (schedule_bind(cli->schedule) != 0 || affinity_bind_schedule(cli, cli->schedule) != 0 ||
+	     schedule_take_times(cli, cli->schedule) != 0 || (!cli->file && unused_input_refuse(cli->task) != 0) ||
+	     schedule_warn(cli, cli->schedule, 0) != 0))
 		rc = -1;
 	if (rc == 0 && (rc = schedule_put(cli, &call, cli->schedule, 1)) != 0 && call.status == 409 &&
 	    strcmp(task_text(call.json, "field"), "renamed_from") != 0)
