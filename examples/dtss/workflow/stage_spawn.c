@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
+#include "common/shell/checked.h"
 #include "common/array_list.h"
 #include "common/flow/withheld.h"
 #include "common/task_spec.h"
@@ -60,7 +61,7 @@ static void put_search(void)
 static void become(const struct stage *s, const struct process *p, const struct dtss_work *work)
 {
 	char path[PATH_LEN_MAX + 16];
-	char **argv = calloc(work->spec->argc + 1, sizeof *argv);
+	char **argv = checked_shell_argv(work->spec);
 	int in = open("/dev/null", O_RDONLY), out;
 
 	snprintf(path, sizeof path, "%s/log", s->root);
@@ -84,7 +85,6 @@ static void become(const struct stage *s, const struct process *p, const struct 
 	snprintf(path, sizeof path, "%s/work", s->root);
 	if (chdir(path) < 0 || (work->spec->cwd && chdir(work->spec->cwd) < 0))
 		_exit(CLI_NOT_STARTED);
-	memcpy(argv, work->spec->argv, work->spec->argc * sizeof *argv);
 	signal(SIGPIPE, SIG_DFL);
 	execvp(argv[0], argv);
 	dprintf(2, "cannot run %s: %s\n", argv[0], strerror(errno));

@@ -262,8 +262,8 @@ static int schedule_refuse_gap(struct dtss_node *n, struct node_request *r, cons
 	return 1;
 }
 
-/* Points the definition to copies of its tasks that lack explicit_zeros. DTSS_E_NOMEM. */
-static int schedule_drop_zeros(struct keep *k, struct dtss_schedule *def)
+/* Points the definition to copies of its tasks that node_drop_fields() has changed. DTSS_E_NOMEM. */
+static int schedule_drop_fields(const struct dtss_node *n, struct keep *k, struct dtss_schedule *def)
 {
 	struct dtss_task_spec *tasks = keep_array(k, plan_task_count(def), sizeof *tasks);
 
@@ -271,7 +271,7 @@ static int schedule_drop_zeros(struct keep *k, struct dtss_schedule *def)
 		return DTSS_E_NOMEM;
 	for (size_t i = 0; i < plan_task_count(def); i++) {
 		(void)size_import(&tasks[i], sizeof tasks[i], plan_task(def, i));
-		tasks[i].explicit_zeros = 0;
+		node_drop_fields(n, &tasks[i]);
 	}
 	def->task = tasks;
 	return 0;
@@ -303,7 +303,7 @@ static void schedule_put(struct dtss_node *n, struct dtss_time now, struct node_
 		node_answer_problem(n, r, rc, &problem);
 		return;
 	}
-	if (node_must_drop_zeros(n, def.task, plan_task_count(&def)) && schedule_drop_zeros(&r->keep, &def) != 0) {
+	if (node_must_drop_fields(n, def.task, plan_task_count(&def)) && schedule_drop_fields(n, &r->keep, &def) != 0) {
 		node_answer(n, r, DTSS_E_NOMEM, 0);
 		return;
 	}

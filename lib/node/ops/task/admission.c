@@ -179,17 +179,24 @@ int node_admit_refuse_newer(struct dtss_node *n, struct dtss_time now, struct no
 	return 0;
 }
 
-int node_must_drop_zeros(const struct dtss_node *n, const struct dtss_task_spec *specs, size_t count)
+int node_must_drop_fields(const struct dtss_node *n, const struct dtss_task_spec *specs, size_t count)
 {
 	struct dtss_task_spec spec;
 
-	if (dtss_node_cluster_release(n) != GATE_LAST_RELEASE || caps_in_use(n->sched))
+	if (dtss_node_cluster_release(n) != GATE_LAST_RELEASE)
 		return 0;
 	for (size_t i = 0; i < count; i++)
 		if (size_import(&spec, sizeof spec, (const char *)specs + i * specs->size) == 0 &&
-		    spec.explicit_zeros != 0)
+		    (spec.checked_shell != 0 || (spec.explicit_zeros != 0 && !caps_in_use(n->sched))))
 			return 1;
 	return 0;
+}
+
+void node_drop_fields(const struct dtss_node *n, struct dtss_task_spec *spec)
+{
+	spec->checked_shell = 0;
+	if (!caps_in_use(n->sched))
+		spec->explicit_zeros = 0;
 }
 
 int node_owner_rights(const struct dtss_node *n, const char *owner, struct keep *k,

@@ -46,10 +46,12 @@ int node_admit_refuse_run(struct dtss_node *n, struct node_request *r, const str
 int node_admit_refuse_newer(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 			    const struct dtss_task_spec *specs, size_t count);
 /*
- * compat 0.9: a cluster cannot store explicit_zeros during its upgrade. While no queue has defaults, the field changes nothing,
- * so it is no reason to refuse a request. Returns 1 if that is the case, and the caller must clear the field in these tasks.
+ * compat 0.9: a cluster cannot store explicit_zeros and checked_shell during its upgrade. Clients add them by themselves, so they
+ * are no reason to refuse a request, except for explicit_zeros if a queue has defaults. Returns 1 if the caller must pass these
+ * tasks to node_drop_fields().
  */
-int node_must_drop_zeros(const struct dtss_node *n, const struct dtss_task_spec *specs, size_t count);
+int node_must_drop_fields(const struct dtss_node *n, const struct dtss_task_spec *specs, size_t count);
+void node_drop_fields(const struct dtss_node *n, struct dtss_task_spec *spec);
 /* As node_admit(), for count tasks of one owner that no request has caused. It may also fail as node_owner_rights() does. */
 int node_admit_for_owner(struct dtss_node *n, const struct dtss_task_spec *specs, size_t count, unsigned flags,
 			 struct admission_problem *ret_problem);

@@ -179,13 +179,13 @@ static int node_submit_parks(const struct dtss_node *n, const struct node_reques
 	       node_submit_adds(n, specs, count) > 0;
 }
 
-static void node_submit_without_zeros(struct dtss_node *n, struct dtss_time now, struct node_request *r,
-				      const struct dtss_task_spec *specs, size_t count)
+static void node_submit_with_fewer_fields(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+					  const struct dtss_task_spec *specs, size_t count)
 {
 	if (node_submit_keep(n, r, specs, count))
 		return;
 	for (size_t i = 0; i < count; i++)
-		r->deps.specs[i].explicit_zeros = 0;
+		node_drop_fields(n, &r->deps.specs[i]);
 	node_submit_unpark(n, now, r, NULL);
 }
 
@@ -201,8 +201,8 @@ void node_op_submit(struct dtss_node *n, struct dtss_time now, struct node_reque
 		node_answer_invalid(n, r, "tasks", "1 to 10000 task specifications");
 		return;
 	}
-	if (node_must_drop_zeros(n, specs, count)) {
-		node_submit_without_zeros(n, now, r, specs, count);
+	if (node_must_drop_fields(n, specs, count)) {
+		node_submit_with_fewer_fields(n, now, r, specs, count);
 		return;
 	}
 	submitter = submitter_check(n, r, specs, count);

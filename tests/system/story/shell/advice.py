@@ -29,19 +29,6 @@ def ctrl_c_stops_the_other_commands():
     same(server.call("/tasks/1")["state"], "running")
 
 
-def a_schedule_with_an_unchecked_pipe_warns():
-    connect()
-    script = "'tar cf - missing | gzip >b.tgz'"
-    for command in ("add a --every 1d", "add b --every 1d --strict", "edit b"):
-        has(err(f"dtss schedule {command} -- sh -c {script}"), "warning: a pipe or a list", "bash -eo pipefail -c\n")
-    for command in ("edit a --timeout 1h", f"add c --every 1d --allow unchecked_command -- sh -c {script}",
-                    f"edit c -- sh -c {script}", "edit c -- sh -c 'echo a | gzip >a.gz && ls'",
-                    "edit a -- sh -ec 'ls; ls'", f"edit a -- bash -eo pipefail -c {script}"):
-        same((command, err(f"dtss schedule {command}")), (command, ""))
-    err("dtss wait $(dtss schedule fire a)", 1)
-    err(err(f"dtss run {script}", 125).split("you probably meant: ")[1].split(" (if this is intended")[0], 2)
-
-
 def a_loop_over_a_pipe_does_not_warn():
     connect()
     cleanup.write("list", "a\nb\nc\n")
@@ -87,6 +74,7 @@ def a_killed_service_warns():
 def recommended_commands_work():
     Path("files").mkdir()
     server = connect("--files", Path("files").resolve())
+    err(err("dtss run 'tar cf - missing | gzip >b.tgz'", 127).split("you probably meant: ")[1].splitlines()[0], 2)
     for words in ("A=1 B='/x y'", "-- A=1 B='/x y'"):
         advice = err(f"dtss run {words} printenv A B", 125).split("you probably meant: ")[1].splitlines()[0]
         same(cleanup.shell(advice, "1\n/x y\n").stderr, "")
