@@ -26,7 +26,6 @@
 #include "dtss/spec/needs.h"
 #include "dtss/view/schedule.h"
 #include "dtss/view/view.h"
-#include "dtss/workflow/reader.h"
 
 /* dtss schedule add, and dtss signal. */
 #define ON_LEN (sizeof DTSS_TAG_ON - 1)
@@ -126,11 +125,6 @@ void schedule_told(const struct cli *cli, const json_t *schedule)
 	char words[SENTENCE_MAX], next[32];
 
 	(void)schedule_warn(cli, schedule, 1);
-	/* This check comes after the schedule is stored, because earlier releases accepted such a strict schedule. */
-	if (script_hides_failure(json_object_get(cli->task, "argv")))
-		(void)warn_request(json_object_get(schedule, "task"), DTSS_WARNING_UNCHECKED_COMMAND,
-				   "a pipe or a list has the status of its last command, even if another one fails; "
-				   "run the script with bash -eo pipefail -c");
 	if (cli->json) {
 		print_json(schedule);
 		return;

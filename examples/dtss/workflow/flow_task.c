@@ -75,7 +75,7 @@ static int resolve_condition(struct workflow *w, const struct node *definition, 
 		return json_object_set_new(task, member, json_string(json_is_true(value) ? "true" : "false"));
 	if (check_expression(w, script, key) != 0)
 		return -1;
-	argv = script_command(w, script, json_object_get(task, SETTING_SHELL), 1);
+	argv = script_command(w, script, json_object_get(task, SETTING_SHELL));
 	if (!argv)
 		return -1;
 	json_object_set_new(task, member, script_for_sh(argv));

@@ -30,7 +30,7 @@ static const struct workflow_key declared[] = {
 	KEY("run", KEY_COMMAND, KEY_IN_TASK, "A shell script, or a list of a program and its arguments"),
 	KEY("argv", KEY_COMMAND, KEY_IN_TASK, "The same as run"),
 	KEY("shell", KEY_SHELL, KEY_ANYWHERE,
-	    "Program that runs scripts, such as bash -euo pipefail (default: /bin/sh)"),
+	    "Program that runs scripts, such as bash (default: a shell that stops at the first failure)"),
 	KEY("after", KEY_DEPENDENCIES, KEY_IN_TASK, "Dependencies, such as load, notok:load or any:load"),
 	KEY("if", KEY_CONDITION, KEY_IN_TASK, "A script; status 0 lets the task run, and status 1 leaves it out"),
 	KEY("unless", KEY_CONDITION, KEY_IN_TASK, "A script; status 1 lets the task run, and status 0 leaves it out"),
@@ -60,7 +60,7 @@ static int is_indirect(const char *member)
 {
 	static const char *const members[] = { "run_if",     "run_unless",          "check_every_ms",
 					       "give_up_ms", "after_run_same_time", "after_run_offset_ms",
-					       "shared_env" };
+					       "shared_env", "checked_shell" };
 
 	return names_include(members, LENGTH(members), member);
 }

@@ -74,12 +74,10 @@ int trigger_supply(struct workflow *w, int inherits);
 
 /* script.c: returns the position of the script in a command such as [sh, -c, SCRIPT], or 0. */
 size_t script_position(const json_t *argv);
-/* Returns 1 if the command is a shell with a script that can succeed although a part of a pipe or a list fails. */
-int script_hides_failure(const json_t *argv);
 /* Returns the words of a command line that has no quotes. */
 json_t *script_words(const char *text, size_t len);
-/* Returns the command that runs a script. shell may be NULL. is_test is 1 for a condition or a sensor. */
-json_t *script_command(struct workflow *w, const struct node *script, const json_t *shell, int is_test);
+/* Returns the command that runs a script. shell may be NULL. */
+json_t *script_command(struct workflow *w, const struct node *script, const json_t *shell);
 int script_has_shebang(const char *text);
 /* Returns a script for /bin/sh that runs the command. */
 json_t *script_for_sh(const json_t *argv);

@@ -74,150 +74,6 @@ int script_has_shebang(const char *text)
 	return strncmp(text + strspn(text, BLANKS), "#!", 2) == 0;
 }
 
-/* ---- scripts that continue after a failure ---- */
-
-static int sets_errexit(const char *text)
-{
-	for (const char *at = text; (at = strstr(at, "set ")); at++) {
-		if (at > text && !strchr(BLANKS ";", at[-1]))
-			continue;
-		for (at += strlen("set"); *at == ' '; at += strcspn(at, BLANKS ";")) {
-			at += strspn(at, " ");
-			if (has_option(at, 'e') || strncmp(at, "errexit", strlen("errexit")) == 0)
-				return 1;
-		}
-		if (!*at)
-			break;
-	}
-	return 0;
-}
-
-/* Returns 1 for a line such as day=$1 or text="a b", which runs no command. last points to its last character. */
-static int is_assignment(const char *line, const char *last)
-{
-	const char *value = line + strspn(line, IDENTIFIER) + 1;
-
-	if (value[-1] == '=' && (*value == '"' || *value == '\''))
-		return value + 1 + strcspn(value + 1, "\"'`(") == last && *last == *value;
-	return value[-1] == '=' && value + strcspn(value, BLANKS "\"'`(;|&\\") == last + 1;
-}
-
-/* Returns 1 if the command starts with one of the words, each of which has a space on both sides. */
-static int starts_with(const char *command, const char *words)
-{
-	char word[16];
-
-	command += strspn(command, BLANKS);
-	snprintf(word, sizeof word, " %.*s ", (int)strcspn(command, BLANKS ";|&<>"), command);
-	return strstr(words, word) != NULL;
-}
-
-/* Returns the end of a simple command. Quotes and parentheses hide operators. */
-static const char *command_end(const char *at)
-{
-	char quote = 0;
-
-	for (int depth = 0; *at && (quote || depth > 0 || (!strchr("\n;|", *at) && strncmp(at, "&&", 2) != 0)); at++) {
-		if ((*at == '\\' && quote != '\'' && at[1]) || (*at == '>' && at[1] == '|'))
-			at++;
-		else if (*at == quote || (!quote && strchr("'\"`", *at)))
-			quote = (char)(quote ? 0 : *at);
-		else if (!quote && strchr(BLANKS, *at) && at[1] == '#')
-			at += strcspn(at + 1, "\n");
-		else if (!quote)
-			depth += (*at == '(') - (*at == ')');
-	}
-	return at;
-}
-
-/* Returns the end of a line of commands, including quoted newlines and a here-document. */
-static const char *line_end(const char *line)
-{
-	const char *end = command_end(line), *mark;
-	size_t len;
-
-	while (*end && *end != '\n')
-		end = command_end(end + strspn(end, ";|&"));
-	mark = memmem(line, (size_t)(end - line), "<<", 2);
-	if (!mark || mark[2] == '<')
-		return end;
-	mark += strspn(mark, "<- '\"\\");
-	len = strspn(mark, IDENTIFIER);
-	for (const char *at = end; len > 0 && (at = strchr(at, '\n'));) {
-		at += strspn(at, "\n\t");
-		if (strncmp(at, mark, len) == 0 && (at[len] == '\n' || !at[len]))
-			return at + len;
-	}
-	return end;
-}
-
-/* Returns 1 for a line that cannot fail, or that handles its failure. last points to its last character. */
-static int is_safe_line(const char *line, const char *last)
-{
-	const size_t len = (size_t)(last + 1 - line);
-
-	if (memmem(line, len, "|| exit", strlen("|| exit")) || memmem(line, len, "|| true", strlen("|| true")))
-		return 1;
-	return is_assignment(line, last) ||
-	       (starts_with(line, " echo printf set export unset umask trap ") && strcspn(line, ";|&>`(") >= len);
-}
-
-/* A line that ends with an operator or a backslash continues on the next line. */
-static int has_several_commands(const char *text)
-{
-	int complete = 0, started = 0;
-
-	for (text += strspn(text, BLANKS); *text; text += strspn(text, BLANKS)) {
-		size_t len = text[0] == '#' ? strcspn(text, "\n") : (size_t)(line_end(text) - text), last = len - 1;
-
-		while (strchr(BLANKS, text[last]))
-			last--;
-		if (text[0] != '#' && complete)
-			return 1;
-		started |= text[0] != '#' && !is_safe_line(text, text + last);
-		if (text[0] != '#' && started)
-			complete = !strchr("\\|", text[last]) && !(last > 0 && strncmp(text + last - 1, "&&", 2) == 0);
-		text += len;
-	}
-	return 0;
-}
-
-/* Returns 1 if a command that may well fail is followed by | or ;. A script with control structures handles failures itself. */
-static int hides_failure(const char *text, int checks_lists, int checks_pipes)
-{
-	checks_lists |= sets_errexit(text);
-	checks_pipes |= strstr(text, "pipefail") != NULL;
-	if (strstr(text, "$?") || strstr(text, "<<"))
-		return 0;
-	for (const char *at = text, *end; *(at += strspn(at, BLANKS)); at = end + strspn(end, ";|&")) {
-		end = *at == '#' ? at + strcspn(at, "\n") : command_end(at);
-		if (starts_with(at, " if for while until case { ! "))
-			return 0;
-		if (at[strspn(at, IDENTIFIER)] == '=' && at + strcspn(at, BLANKS) >= end)
-			continue;
-		if (starts_with(
-			    at,
-			    " echo printf true : yes seq date sleep set export unset umask trap exit rm mkdir touch "))
-			continue;
-		if (*end == '|' ? end[1] != '|' && !checks_pipes :
-				  *end == ';' && !checks_lists && !starts_with(end + 1, "  # exit true false "))
-			return 1;
-	}
-	return 0;
-}
-
-int script_hides_failure(const json_t *argv)
-{
-	const size_t position = script_position(argv);
-	int checks_lists = 0, checks_pipes = 0;
-
-	for (size_t i = 1; i < position; i++) {
-		checks_lists |= has_option(word_at(argv, i), 'e') || strcmp(word_at(argv, i), "errexit") == 0;
-		checks_pipes |= strcmp(word_at(argv, i), "pipefail") == 0;
-	}
-	return position > 0 && hides_failure(word_at(argv, position), checks_lists, checks_pipes);
-}
-
 /* ---- interpreters ---- */
 
 /* Skips a leading "env" with its options and variables. */
@@ -297,7 +153,7 @@ json_t *script_for_sh(const json_t *argv)
 	return script;
 }
 
-json_t *script_command(struct workflow *w, const struct node *script, const json_t *shell, int is_test)
+json_t *script_command(struct workflow *w, const struct node *script, const json_t *shell)
 {
 	const char *text = script->text, *first = text + strspn(text, BLANKS), *rest = first + strcspn(first, "\n");
 	int shebang = script_has_shebang(text);
@@ -315,15 +171,6 @@ json_t *script_command(struct workflow *w, const struct node *script, const json
 				     "write the script below \"run: |\"");
 	else
 		checked = parameters_text(w, script, is_shell(interpreter_of(words)) ? TEXT_SCRIPT : TEXT_PROGRAM);
-	if (checked && !shebang && !shell && has_several_commands(text) && !sets_errexit(text))
-		workflow_warn(w, script, DTSS_WARNING_UNCHECKED_COMMAND,
-			      "a script with several lines continues after a line fails; start it with \"set -e\", "
-			      "or choose a shell, as in \"shell: bash -euo pipefail\"");
-	else if (checked && !shebang && !shell && !is_test && hides_failure(text, 0, 0))
-		workflow_warn(
-			w, script, DTSS_WARNING_UNCHECKED_COMMAND,
-			"a pipe or a list has the status of its last command, even if another one fails; write && "
-			"in place of ;, or choose a shell, as in \"shell: bash -euo pipefail\"");
 	if (checked)
 		argv = command_of(words, text);
 	json_decref(checked);

@@ -424,14 +424,16 @@ static void require_outcome(const struct workflow *w, json_t *task)
 static int resolve(struct workflow *w, const struct node *definition, json_t *task)
 {
 	json_t *script = json_object_get(task, SETTING_SCRIPT), *worker = json_object_get(task, SETTING_WORKER);
-	json_t *argv = script ? script_command(w, command_node(definition), json_object_get(task, SETTING_SHELL),
-					       json_object_get(task, "check_every_ms") != NULL) :
-				NULL;
+	const json_t *shell = json_object_get(task, SETTING_SHELL);
+	json_t *argv = script ? script_command(w, command_node(definition), shell) : NULL;
+	const int has_default_shell = script && !shell && !script_has_shebang(json_string_value(script));
 
 	if (script && !argv)
 		return -1;
 	if (argv)
 		json_object_set_new(task, "argv", argv);
+	if (has_default_shell && !json_object_get(task, "check_every_ms")) /* A sensor is a condition. */
+		json_object_set_new(task, "checked_shell", json_true());
 	if (worker && json_array_extend(json_object_get(task, "tags"), worker) != 0)
 		json_object_set(task, "tags", worker);
 	(void)json_object_del(task, SETTING_SCRIPT);
