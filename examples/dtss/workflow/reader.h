@@ -28,14 +28,11 @@
 
 #define IDENTIFIER "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz_0123456789"
 
-/* workflow.c: notes a warning, which is printed once if the file has no error. */
-void workflow_warn(struct workflow *w, const struct node *at, uint32_t reason, const char *fmt, ...)
-	__attribute__((format(printf, 4, 5)));
-/* Notes a mistake for which the file is refused once it has been read. code is as for refuse_request(). */
+/* workflow.c: notes a mistake for which the file is refused once it has been read. code is as for refuse_request(). */
 void workflow_refuse(struct workflow *w, const struct node *at, uint32_t code, const char *fmt, ...)
 	__attribute__((format(printf, 4, 5)));
-/* Applies "strict" and "allow" of a task, or of the file's defaults, to the warnings and mistakes noted since the last call. */
-void workflow_assign_warnings(struct workflow *w, json_t *task);
+/* Applies "allow" of a task, or of the file's defaults, to the mistakes noted since the last call. */
+void workflow_assign_refusals(struct workflow *w, const json_t *task);
 /* Reports that the tasks do not fit into one request. Returns -1. */
 int workflow_too_big(const struct workflow *w, const struct node *at);
 

@@ -198,7 +198,7 @@ static void supply_task(struct workflow *w, size_t at, const json_t *values)
 				"{} stands for the file that starts the schedule; add --env DTSS_FILE=PATH");
 	else if (needs_path(w, task) && !keeps_placeholder(w, task))
 		put_path(task, path);
-	workflow_assign_warnings(w, task);
+	workflow_assign_refusals(w, task);
 }
 
 int trigger_supply(struct workflow *w, int inherits)

@@ -7,7 +7,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include "dtss/client/refusal.h"
-#include "dtss/output/warn.h"
 #include "dtss/view/view.h"
 #include "dtss/workflow/timing.h"
 #include "dtss/workflow/typography.h"
@@ -48,18 +47,6 @@ int workflow_too_big(const struct workflow *w, const struct node *at)
 			      HTTP_BODY_MAX >> 20);
 }
 
-void workflow_warn(struct workflow *w, const struct node *at, uint32_t reason, const char *fmt, ...)
-{
-	char message[DTSS_WARNING_LEN_MAX + 1];
-	va_list ap;
-
-	va_start(ap, fmt);
-	vsnprintf(message, sizeof message, fmt, ap);
-	va_end(ap);
-	if (!json_object_get(w->noted, message))
-		json_object_set_new_nocheck(w->noted, message, json_pack("[I,i]", (json_int_t)at->line, (int)reason));
-}
-
 void workflow_refuse(struct workflow *w, const struct node *at, uint32_t code, const char *fmt, ...)
 {
 	char message[SENTENCE_MAX];
@@ -72,7 +59,7 @@ void workflow_refuse(struct workflow *w, const struct node *at, uint32_t code, c
 		json_object_set_new_nocheck(w->suspected, message, json_pack("[I,i]", (json_int_t)at->line, (int)code));
 }
 
-static void assign_refusals(struct workflow *w, const json_t *task)
+void workflow_assign_refusals(struct workflow *w, const json_t *task)
 {
 	const char *message;
 	json_t *noted;
@@ -110,44 +97,6 @@ static int print_refusals(const struct workflow *w)
 			break;
 	}
 	return count > 0 ? -1 : 0;
-}
-
-void workflow_assign_warnings(struct workflow *w, json_t *task)
-{
-	const int is_strict = json_is_true(json_object_get(task, "strict"));
-	const char *message;
-	json_t *noted;
-
-	json_object_foreach (w->noted, message, noted) {
-		const json_t *earlier = json_array_get(json_object_get(w->warnings, message), 2);
-
-		if (!json_lists(task, "allow",
-				dtss_reason_code((uint32_t)json_integer_value(json_array_get(noted, 1)))) &&
-		    (!earlier || is_strict > json_is_true(json_object_get(earlier, "strict"))) &&
-		    json_array_append(noted, task) == 0)
-			json_object_set_nocheck(w->warnings, message, noted);
-	}
-	json_object_clear(w->noted);
-	assign_refusals(w, task);
-}
-
-/* Returns -1 if a warning belongs to a strict task. The first such warning is printed even after too many others. */
-static int print_warnings(const struct workflow *w)
-{
-	char place[PATH_MAX + 32];
-	const char *message;
-	json_t *warning;
-	int count = 0, rc = 0;
-
-	json_object_foreach (w->warnings, message, warning) {
-		const json_t *task = json_array_get(warning, 2);
-
-		snprintf(place, sizeof place, "%s:%lld: ", w->path,
-			 (long long)json_integer_value(json_array_get(warning, 0)));
-		if (count++ < JOBS_TOLD_MAX || (rc == 0 && json_is_true(json_object_get(task, "strict"))))
-			rc |= warn_at(task, (uint32_t)json_integer_value(json_array_get(warning, 1)), place, message);
-	}
-	return rc;
 }
 
 /* ---- workflows and plain JSON tasks ---- */
@@ -262,7 +211,7 @@ static int read_tasks(struct workflow *w, const json_t *base)
 	int rc = own ? 0 : -1;
 
 	w->defaults = defaults;
-	workflow_assign_warnings(w, defaults);
+	workflow_assign_refusals(w, defaults);
 	w->has_last = (int)final_count(w);
 	w->said = calloc(tasks->count / 2 + (size_t)w->has_last, sizeof *w->said);
 	if (!w->said)
@@ -348,9 +297,7 @@ static int read_file(struct cli *cli, const char *path, char *text, size_t len, 
 				.env = json_object_get(cli->task, "env"),
 				.given = json_object_get(cli->set, "set"),
 				.suspected = json_object(),
-				.refusals = json_object(),
-				.noted = json_object(),
-				.warnings = json_object() };
+				.refusals = json_object() };
 	if (tree_parse(&w->tree, text, len) != 0)
 		return report(w, w->tree.line, w->tree.problem);
 	if (check_shape(w) != 0 ||
@@ -363,8 +310,8 @@ static int read_file(struct cli *cli, const char *path, char *text, size_t len, 
 	workflow_detach_tasks(w, runs_once);
 	if (!runs_once)
 		parameters_check_size(w);
-	assign_refusals(w, w->defaults);
-	return print_refusals(w) != 0 ? -1 : print_warnings(w);
+	workflow_assign_refusals(w, w->defaults);
+	return print_refusals(w);
 }
 
 int workflow_read(struct cli *cli, const char *path, char *text, size_t len, struct workflow *w)
@@ -392,8 +339,6 @@ void workflow_fini(struct workflow *w)
 	json_decref(w->defaults);
 	json_decref(w->suspected);
 	json_decref(w->refusals);
-	json_decref(w->noted);
-	json_decref(w->warnings);
 	tree_fini(&w->tree);
 	free((void *)w->said);
 	free((char *)w->name);

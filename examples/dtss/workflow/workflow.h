@@ -32,8 +32,6 @@ struct workflow {
 	json_t *defaults;         /* the settings that the command line and the top level give every task */
 	json_t *suspected;        /* the mistakes that belong to no task yet: a line and a code, by message */
 	json_t *refusals;         /* the same for the mistakes that their task does not allow */
-	json_t *noted;            /* the warnings that belong to no task yet: a line and a reason, by message */
-	json_t *warnings;         /* the same for the others, with their task as the third element */
 	size_t bytes;             /* of the tasks as JSON */
 	size_t substituted;       /* bytes that parameter references have added */
 };

@@ -123,7 +123,7 @@ static int note_mistake(void *ctx, size_t task, uint32_t reason, const char *mes
 	struct workflow *w = ctx;
 
 	workflow_refuse(w, workflow_place(w, task, "after"), reason, "%s", message);
-	workflow_assign_warnings(w, json_array_get(w->tasks, task));
+	workflow_assign_refusals(w, json_array_get(w->tasks, task));
 	return 0;
 }
 

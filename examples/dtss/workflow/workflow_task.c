@@ -471,7 +471,7 @@ int workflow_add_task(struct workflow *w, const char *name, const struct node *d
 		rc = make_handler(own, task);
 	else if (rc == 0 && is_final)
 		require_outcome(w, task);
-	workflow_assign_warnings(w, task);
+	workflow_assign_refusals(w, task);
 	json_decref(own);
 	w->bytes += json_dumpb(task, NULL, 0, JSON_COMPACT);
 	return rc == 0 && w->bytes > HTTP_BODY_MAX ? workflow_too_big(w, definition) : rc;

@@ -117,7 +117,7 @@ static const struct {
 	{ "set: {my-day: 1}\ntasks:\n  a: rm -r out/$my-day\n", 1, "parameter my-day is not an environment variable" },
 	{ "set: {day: 1}\ntasks:\n  a: [x, --day=$day]\n", 1, "w:3: $day stays literal" },
 	{ "set: {day: 1}\nqueue: $day\nenv:\n  A: /${day}.csv\ntasks: {a: x}\n", 1, "w:2: $day stays literal" },
-	{ "tasks:\n  a: \"x\\ny\"\n  b: \"x\\ny\"\n", 0, "w:2: warning: a script with several lines continues" },
+	{ "tasks:\n  a: \"x\\ny\"\n  b: \"x\\ny\"\n", 0, NULL },
 	{ "tasks:\n  a: \"# note\\nx &&\\n y \\\\\\n z\\n\"\n  b: \"set -x -o errexit\\ny\"\n", 0, NULL },
 	{ "tasks:\n  a: >\n    #!/bin/bash\n    x\n", 1, "commands on the following lines" },
 	{ "tasks:\n  a: {run: [x], shell: bash}\n", 1, "shell has no effect" },

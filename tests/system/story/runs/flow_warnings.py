@@ -130,49 +130,26 @@ def graphs_are_refused_on_every_interface():
 
 # ---- files ----
 
-HIDING = ["cat missing | gzip >d.gz", "a; b", "cd x; make", "echo x | jq . | b", "set -e; a | b", "a && b | c",
-          "set -e\na\nb | c", "X=1 a; b", "a 2>&1 | tee log", "a |\nb"]
-CHECKING = ["a && b", "a || b", "a;", "echo x | mail ops", "sleep 1; a", "set -e; a; b", "a || true; b", "a; exit 0",
-            "a 'x | y; z' \"|\" \\| \\;", "a $(b | c) `d; e`", "set -eo pipefail; a | b", "X=1; a", "a >| out",
-            "for x in 1 2; do a; done", "case $x in a|b) c;; esac", "a; s=$?; b; exit $s", "a # b | c", "# a | b\nc",
-            "set -e\na <<END\nx | y\nEND", "#!/bin/sh\na | b", ["sh", "-c", "a | b"],
-            "day=2027-01-01\necho $day", "d=${X%T*}\ne=\n# c\nf='a b'\ng=\"$d $e\"\na",
-            "a <<END\nx\ny\nEND\n", "a <<-'E'\n\tit's\n\tE", "a '\nx\n' y", "echo hi\nexport A=1\na", "a || exit\nb"]
-SEVERAL = ["x=$(a)\nb", 'x="`a`"\nb', "x=1 a\nb", 'x="1" a "2"\nb', "a\nx=1", "a &&\nx=1\nb", "x=1\na\nb",
-           "a <<E\nx\nE\nb", "a '\n'\nb", "a <<<x\nb", "a # it's\nb", "echo x >f\na",
-           "export A=$(a)\nb", "a\necho done"]
-
 
 def files_warn_with_codes():
     def check(workflow, *options, status=0):
         return offline("submit", "--dry-run", "-f", write(workflow), *options, status=status)
 
-    for script in HIDING:
-        has(script + check({"tasks": {"a": script}}), "w.json:3: warning: a pipe or a list")
-    for script in SEVERAL:
-        has(script + check({"tasks": {"a": script}}), "w.json:3: warning: a script with several lines")
     has(check({"tasks": {"a": "echo {{item}}"}}, status=1), "read $DTSS_ITEM")
     has(check({"tasks": {"a": "ls 'logs/{{ds}}'"}}, status=1), "{{ ds }} stays literal")
     has(check({"expect": "26h", "tasks": {"a": "x"}}, status=1), '"expect"; move it under the top-level "schedule:"')
-    for script in CHECKING:
-        same((script, check({"tasks": {"a": script}})), (script, ""))
-    same(check({"tasks": {"a": {"if": "ls | grep x", "until": "a | b"}, "b": {"run": "a | b", "shell": "sh"}}}), "")
+    same(check({"tasks": {"a": "a | b\nc"}}, "--strict"), "")
+    same(check({"allow": ["unchecked_command"], "tasks": {"a": "a"}}), "")
 
     hidden = {"run": "x", "env": {"db": "test"}}
-    for code, task in [("unchecked_command", {"run": "a\nb"}), ("literal_value", {"run": "echo {{ ds }}"}),
+    for code, task in [("literal_value", {"run": "echo {{ ds }}"}),
                        ("unset_variable", {"run": "echo $DTSS_SLOT"}), ("lost_parameter", hidden)]:
         def variant(top, own, *options, status=0):
             workflow = {"set": {"db": "dev"}, **top, "tasks": {"ok": "x", "a": {**task, **own}}}
             return check(workflow, "--set", "db=prod", *options, status=status)
 
-        if code == "unchecked_command":
-            prints_once(variant({}, {}), "warning: ")
-            prints_once(variant({"strict": True}, {}, status=1), f"allow {code}")
-            prints_once(variant({}, {"strict": True}, status=1), f"allow {code}")
-        else:
-            prints_once(variant({}, {}, status=1), f"allow: [{code}]")
+        prints_once(variant({}, {}, status=1), f"allow: [{code}]")
         same(variant({"allow": [code]}, {}, "--strict") + variant({"strict": True}, {"allow": [code]}), "")
-    has(check({"tasks": {"a": "a | b", "b": {"run": "a | b", "strict": True}}}, status=1), "w.json:5: a pipe")
     same(check({"set": {"db": "dev"}, "tasks": {"a": hidden}}), "")
     same(check({"set": {"db": "dev"}, "env": {"db": "${{ db }}_test"}, "tasks": {"a": "x"}}, "--set", "db=prod"), "")
 
