@@ -191,9 +191,9 @@ struct dtss_task_spec {
 	uint64_t array_of;   /* of one of them, given by the engine: the array, and array is its index; else 0 */
 	uint64_t max_active; /* so many have begun and not ended at a time; 0: as many as there are workers for */
 	uint64_t max_failed; /* so many may fail, then no further one begins; 0: all */
-	const char
-		*after_group; /* It waits for that group, and is skipped unless the group succeeds; see dtss-group(1).
-	                            A task that names its own group closes it. NULL: none */
+	/* The task waits for this group, and is skipped unless the group succeeds; see dtss-group(1). A task that names its
+	 * own group closes it. NULL: none */
+	const char *after_group;
 
 	/* 1: a failure handler, whose after_group must be its own group. It runs if a task of the group has failed, expired or
 	 * been quarantined, and is skipped otherwise. It requires an agent with DTSS_TAG_RELEASE_3. */

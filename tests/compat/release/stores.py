@@ -130,9 +130,13 @@ CREATE_0_5 = """
     dtss priority "$(dtss submit $CWD --queue care --name first -- true)" 7
     dtss submit $CWD --queue care --name items --each a.txt b.txt -- echo {.}
 """
-READ_0_5 = """
+# data 0.9: the agents of later releases prevent these cases instead of warning.
+READ_WARNINGS = """
     test "$(dtss ls --queue care --warnings --columns name,state,warnings | xargs)" \
         = "left succeeded left_files strict failed condition_error"
+"""
+READ_0_5 = """
+    test "$(dtss ls --name left --columns state) $(dtss ls --name strict --columns state)" = "succeeded failed"
     test "$(dtss runs --skipped missed | cut -f2-4 | xargs)" = "2020-01-01T12:00:00Z 2020-01-03T12:00:00Z 3"
     test "$(dtss ls --name first --columns priority)" = 7
     test "$(dtss runs paused | cut -f3 | xargs)" = "cancelled queued"
@@ -307,6 +311,8 @@ def check_runs(site, url, recorded):
 
 
 def check_0_5(site, build, release):
+    if tuple(map(int, release.name.split(".")[:2])) <= (0, 9):
+        site.run(build, READ_WARNINGS)
     site.run(build, READ_0_5)
     site.run(build, STILL_THE_OWNER if site.kind == "sqlite" else TAKE_OVER)
     site.run(build, READ_0_5)

@@ -162,9 +162,8 @@ def a_reducer_needs_the_results_of_a_large_array() -> None:
     array = site.sh('[ $DTSS_ARRAY_INDEX = 0 ] || exec sleep 600; echo 1 >"$DTSS_RESULT"', array="0-10000", max_active=1)
     site.wait_state(array + 1, "succeeded")
     site.dtss("cancel", array)
-    until(lambda: not site.call(f"/tasks/{array}").get("stopping"))
-    site.stop()  # The submission is checked only against tasks in memory.
-    site.start()
+    reader = {"argv": ["echo", "$DTSS_RESULTS"], "after": [f"any:{array}"], "hold": True}
+    until(lambda: site.probe("/tasks", reader)[0] == 201, "the array has left the memory, so submissions are not refused")
     check_reducers(site, array, "more than 10000 indices")
 
 

@@ -16,6 +16,7 @@ static struct dtss_task_spec member(const char *name, const struct dtss_pair *gr
 	spec.labels = group;
 	spec.label_count = group != NULL;
 	spec.after_group = after_group;
+	spec.allow = after_group ? DTSS_WARNING_BIT(DTSS_WARNING_GROUP_FAILED) : 0; /* as for any:GROUP */
 	return spec;
 }
 

@@ -18,6 +18,7 @@ static struct dtss_task_spec member(const char *name, int is_final, int on_failu
 	spec.label_count = 1;
 	spec.after_group = is_final ? "g" : NULL;
 	spec.on_failure = (uint64_t)on_failure;
+	spec.allow = is_final && !on_failure ? DTSS_WARNING_BIT(DTSS_WARNING_GROUP_FAILED) : 0; /* as for any:g */
 	return spec;
 }
 

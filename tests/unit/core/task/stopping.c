@@ -58,6 +58,7 @@ START_TEST(nothing_that_follows_a_cancelled_task_starts_before_its_attempt_ends)
 	spec.label_count = 1;
 	id = engine_submit(&e, &spec);
 	spec.after_group = "g";
+	spec.allow = DTSS_WARNING_BIT(DTSS_WARNING_GROUP_FAILED);
 	waiting[0] = engine_submit(&e, &spec);
 	waiting[1] = submit_after(id, DTSS_AFTER_ANY);
 	waiting[2] = submit_after(id, DTSS_AFTER_NOTOK);

@@ -201,6 +201,7 @@ static void finish_group(dtss_task_id first)
 	dtss_task_id id;
 
 	final.after_group = group.value;
+	final.allow |= DTSS_WARNING_BIT(DTSS_WARNING_GROUP_FAILED);
 	id = submit_as(owner, &final);
 	ck_assert_int_eq(ask_as(NULL, (struct dtss_request){ .type = R(GROUP), .u.group = { group.value, 1 } }), 0);
 	cancel(first);

@@ -163,7 +163,7 @@ static enum outcome run_task(struct task *t)
 		t->has_output = 0;
 		t->items = t->source->result;
 		t->failed_indices = 0;
-		return run_indices(t, (1U << t->items.count) - 1);
+		return t->source->is_marked ? failure(t) : run_indices(t, (1U << t->items.count) - 1);
 	}
 	if (has_condition(t) && !t->has_passed) {
 		t->expected.conditions++;
