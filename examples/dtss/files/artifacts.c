@@ -40,6 +40,8 @@ struct collection {
 	int may_fail;           /* 1: it has allow_failure, or the user has chosen its attempt. */
 	int is_partial;         /* 1: some files are missing, unfinished or outdated. */
 	size_t files, conflicts;
+	size_t unstored; /* the tasks without artifacts or stored files whose worker may have kept some */
+	long long first_unstored;
 	int failed;
 	int has_earlier; /* 1: the user has been told of an earlier attempt with artifacts. */
 };
@@ -130,12 +132,39 @@ static void collect_one(struct collection *c, long long id, const char *subdir)
 	c->files += count;
 }
 
+/* Only the worker's remark reports that undeclared files have stayed there. */
+static int may_have_kept_files(const json_t *task)
+{
+	char remark[SENTENCE_MAX];
+
+	task_remark(task, remark, sizeof remark);
+	return !json_object_get(task, "artifacts") && remark[0];
+}
+
+static void note_unstored(struct collection *c, long long id)
+{
+	if (c->unstored++ == 0)
+		c->first_unstored = id;
+}
+
+static void mention_unstored(struct collection *c)
+{
+	char remark[SENTENCE_MAX];
+
+	if (c->unstored == 0 || c->failed || call_ask_task(c->cli, &c->call, c->first_unstored) != 0)
+		return;
+	task_remark(c->call.json, remark, sizeof remark);
+	say("task %lld has stored no files for you: %s", c->first_unstored, remark);
+	if (c->unstored > 1)
+		say("%zu more tasks may have left files on their workers; see dtss show", c->unstored - 1);
+}
+
 /* ---- arrays and runs ---- */
 
 struct index_tasks {
 	struct index_task {
 		long long index, id;
-		int state;
+		int state, may_have_kept_files;
 	} * all;
 	size_t count, cap;
 };
@@ -149,7 +178,8 @@ static int note_index(void *ctx, json_t *task)
 	if (!task_is_array(task))
 		t->all[t->count++] = (struct index_task){ strtoll(task_text(task, "array"), NULL, 10),
 							  task_number(task, "id"),
-							  dtss_task_state_parse(task_text(task, "state")) };
+							  dtss_task_state_parse(task_text(task, "state")),
+							  may_have_kept_files(task) };
 	return 0;
 }
 
@@ -200,6 +230,8 @@ static const struct index_task *collect_index(struct collection *c, const struct
 			chosen = at;
 	snprintf(path, sizeof path, "%s%s%lld", subdir, subdir[0] ? "/" : "", chosen->index);
 	collect_one(c, chosen->id, path);
+	if (c->files == before && chosen->may_have_kept_files)
+		note_unstored(c, chosen->id);
 	if (chosen != newest)
 		say(EARLIER_TRY, newest->id, chosen->id);
 	else if (c->has_succeeded && chosen->state != DTSS_TASK_SUCCEEDED && c->files > before)
@@ -269,12 +301,15 @@ static void collect(struct collection *c, const json_t *task, const char *subdir
 {
 	const long long id = task_number(task, "id"), retry = task_number(task, "retried_by");
 	const int has_retried_indices = retry > 0 && task_is_array(task); /* collect_index() judges those. */
+	const size_t before = c->files;
 
 	c->may_fail = c->cli->attempt || (task_is_final(task) && json_is_true(json_object_get(task, "allow_failure")));
 	c->is_partial |= lacks_files(task) && !c->may_fail && !has_retried_indices;
 	c->patterns = json_object_get(task, "artifacts");
 	c->has_succeeded = has_succeeded(task);
 	(task_is_array(task) ? collect_indices : collect_one)(c, id, subdir);
+	if (c->files == before && may_have_kept_files(task))
+		note_unstored(c, id);
 	if (retry > 0 && !subdir[0]) /* For a run, the try was chosen on purpose. */
 		say("task %lld was retried as task %lld; see dtss artifacts %lld", id, retry, retry);
 	else if (lacks_files(task) && (subdir[0] || json_object_get(task, "started_at") || c->files > 0))
@@ -319,11 +354,33 @@ static void collect_member(struct collection *c, const json_t *task)
 	collect_newest(c, task, name);
 }
 
+/* A command without artifacts may have left undeclared files. */
+static int may_have_files(const json_t *task)
+{
+	return json_object_get(task, "artifacts") || json_array_size(json_object_get(task, "argv")) > 0 ||
+	       json_object_get(task, "image");
+}
+
 static int note_member(void *tasks, json_t *task)
 {
-	if (json_object_get(task, "artifacts") && json_array_append(tasks, task) != 0)
+	if (may_have_files(task) && json_array_append(tasks, task) != 0)
 		abort();
 	return 0;
+}
+
+/* If a run declares artifacts, the failure of a task that has none does not make them incomplete. */
+static void drop_failures_without_artifacts(json_t *tasks)
+{
+	int has_artifacts = 0;
+
+	for (size_t i = 0; i < json_array_size(tasks); i++)
+		has_artifacts |= json_object_get(json_array_get(tasks, i), "artifacts") != NULL;
+	for (size_t i = json_array_size(tasks); has_artifacts && i-- > 0;) {
+		const json_t *task = json_array_get(tasks, i);
+
+		if (!json_object_get(task, "artifacts") && !has_succeeded(task))
+			(void)json_array_remove(tasks, i);
+	}
 }
 
 static void prefetch_members(const json_t *tasks, size_t at)
@@ -342,6 +399,7 @@ static int collect_members(struct collection *c)
 	json_t *tasks = json_array();
 
 	c->failed = pages_each(&members, PAGES_OLDEST, note_member, tasks) != 0;
+	drop_failures_without_artifacts(tasks);
 	for (size_t i = 0; i < json_array_size(tasks) && !c->failed; i++) {
 		prefetch_members(tasks, i);
 		collect_member(c, json_array_get(tasks, i));
@@ -388,7 +446,7 @@ static int collect_task(struct collection *c, const char *operand)
 
 	if (rc == 0 && c->cli->attempt && task_is_array(call.json))
 		rc = refuse_attempt();
-	if (rc == 0 && json_object_get(call.json, "artifacts"))
+	if (rc == 0 && may_have_files(call.json))
 		collect(c, call.json, "");
 	if (rc == 0 && c->files == 0 && !c->cli->attempt && !task_is_array(call.json) &&
 	    task_number(c->call.json, "attempt") > 1)
@@ -516,6 +574,7 @@ int command_artifacts(struct cli *cli)
 		rc = restore_previous(&c, (uint64_t)id, (uint64_t)attempt);
 	if (rc != 0)
 		c.failed = 1;
+	mention_unstored(&c);
 	if (operand && !c.failed && c.files == 0) {
 		if (!c.has_earlier)
 			say("%s %s has no artifacts", is_run ? "run" : "task", operand);

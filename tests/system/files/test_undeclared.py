@@ -28,7 +28,7 @@ def stored(api: Client, task: int) -> List[str]:
 
 def kept_path(api: Client, task: int) -> Path:
     """Return the place on the worker that dtss show names."""
-    path, = re.findall(r"the worker keeps files for 7 days in ([^\s;]+)", api.dtss("show", task))
+    path, = set(re.findall(r"the worker keeps files for 7 days in ([^\s;:]+)", api.dtss("show", task)))
     return Path(path)
 
 
@@ -107,7 +107,6 @@ def test_other_files_stay_on_the_worker(api: Client) -> None:
     hidden = api.run("mkdir .c d; echo 1 >.c/a; echo 2 >d/.b; echo 3 >d/out", uploads=upload)
     assert stored(api, hidden) == ["d/out"]
     assert_kept(api, hidden, {".c/a": "1\n", "d/.b": "2\n"})
-    assert str(kept_path(api, hidden)) in api.dtss("artifacts", hidden)
 
     declared = api.run("echo 1 >out; echo 2 >forgotten", uploads=upload, artifacts=["out"], strict=True)
     assert stored(api, declared) == ["out"]
@@ -119,6 +118,9 @@ def test_other_files_stay_on_the_worker(api: Client) -> None:
     large = api.run(f"truncate -s {64 * MIB} large; printf 1 >small")
     assert stored(api, large) == []
     assert sorted(file.stat().st_size for file in kept_path(api, large).iterdir()) == [1, 64 * MIB]
+    assert str(kept_path(api, large)) in api.dtss("artifacts", large, "--to", "to", status=1)
+    array = api.run("[ $DTSS_ARRAY_INDEX = 1 ] && touch small || truncate -s 65M large", array="1-2")
+    assert "the worker keeps files" in api.dtss("artifacts", array)
 
 
 def test_the_files_of_a_task_with_secrets_do_not_leave_the_worker(site: Installation, storage: Directory) -> None:

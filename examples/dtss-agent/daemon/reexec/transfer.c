@@ -143,6 +143,9 @@ static void files_transfer(struct attempt_files *f, struct state s)
 	STATE_NUMBER(s, "phase", f->phase);
 	STATE_NUMBER(s, "has_cwd", f->has_cwd);
 	STATE_NUMBER(s, "is_condition", f->is_condition);
+	STATE_NUMBER(s, "stores_undeclared", f->stores_undeclared);
+	STATE_NUMBER(s, "is_disposable", f->is_disposable);
+	STATE_NUMBER(s, "undeclared_count", f->undeclared_count);
 	STATE_NUMBER(s, "previous", f->previous);
 	STATE_NUMBER(s, "stop_cause", f->stop_cause);
 	STATE_NUMBER(s, "is_refused", f->is_refused);
