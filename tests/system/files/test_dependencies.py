@@ -193,8 +193,8 @@ tasks:
     assert received(api, latest(api, "use")) == ["0/data:v1a", "1/data:v1a", "code:v1"]
     (tmp_path / "input").write_text("b")
     deploy("v2")
-    assert rerun("--task", "use") == ["0/data:v1a", "1/data:v1a", "code:v1"]
-    assert rerun() == ["0/data:v1b", "1/data:v1b", "code:v1"]
+    assert rerun("--task", "use", "--allow", "old_definition") == ["0/data:v1a", "1/data:v1a", "code:v1"]
+    assert rerun("--allow", "old_definition") == ["0/data:v1b", "1/data:v1b", "code:v1"]
     assert rerun("--latest") == ["0/data:v2b", "1/data:v2b", "code:v2"]
 
 

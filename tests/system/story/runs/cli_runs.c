@@ -161,7 +161,7 @@ START_TEST(the_latest_definition_adds_changes_and_drops_tasks)
 	expect(ADD BACKFILL(05, 06) IDLE, "");
 	cluster_write(&c, "w.yaml",
 		      "tasks: {new: echo new >>log, load: {after: new, run: 'echo load" DAY " >>log'}}\n");
-	expect(EDIT "dtss rerun w@1 --wait; echo $?; xargs <log", "w@1\n1\nold old\n");
+	expect(EDIT "dtss rerun w@1 --allow old_definition --wait; echo $?; xargs <log", "w@1\n1\nold old\n");
 	expect("rm log; dtss rerun w@1 --latest --wait; echo $?; xargs <log; dtss runs w | cut -f1-5",
 	       "w@1\n0\nnew load05\nw@1\t2020-03-05T00:30:00+01:00\tsucceeded\tbackfill\t3\n");
 	expect("dtss graph w@1 | sed '1d; s/succeeded.*/ok/' | tr -s ' '", "old dropped\nnew ok\n load ok\n");
@@ -225,7 +225,8 @@ START_TEST(a_rerun_selects_a_task_or_the_failed_ones_with_their_dependents)
 	expect("dtss submit -f w.yaml --key k --wait; : >log; touch ok; dtss rerun w-k --task b --dry-run | cut -f1,3; "
 	       "dtss rerun w-k --failed --dry-run --json | grep -o '\"selected\":[[][^]]*.'; dtss ls | wc -l",
 	       "w-k\nw-k\tb\nw-k\tc\nw-k\td\n\"selected\":[\"c\",\"d\"]\n4\n");
-	expect("dtss rerun w-k --failed --wait && dtss rerun w-k --task b --set v=y --wait && xargs <log; "
+	expect("dtss rerun w-k --failed --wait && "
+	       "dtss rerun w-k --task b --set v=y --allow lost_parameter --wait && xargs <log; "
 	       "dtss runs w-k | grep ^parameter | tr -s ' '",
 	       "w-k\nw-k\ncx dx by cy dy\nparameter v=y (overridden)\n");
 	exits("dtss rerun w-k --task nope", 1, "has no task nope");

@@ -618,7 +618,11 @@ START_TEST(a_rerun_applies_a_new_offset_to_the_new_time)
 	waiter.after_run_offset_ms = edits[_i].offset_min * INT64_C(60000);
 	PUT(0, &job, "fx", edits[_i].edited);
 	PUT(0, &waiter, "sales", edits[_i].own);
-	etl_rerun("sales@2", DTSS_RERUN_LATEST, NULL, 0);
+	etl_ask((struct dtss_run_request){ .op = DTSS_RUNS_RERUN,
+					   .name = "sales@2",
+					   .flags = DTSS_RERUN_LATEST,
+					   .allow = DTSS_WARNING_BIT(DTSS_WARNING_REPEATED_BACKFILL) },
+		NULL, 0);
 	WAITS(3, "run fx@1 is running");
 	etl_work("");
 	PASSED(3);

@@ -149,7 +149,12 @@ START_TEST(the_latest_definition_adds_and_drops_tasks)
 	version = etl_get("etl@1")->version;
 	etl_tasks[ETL_REPORT] = etl_tasks[ETL_TASKS];
 	etl_put(DTSS_OVERLAP_SKIP, ETL_TASKS);
-	etl_rerun("etl@1", DTSS_RERUN_FAILED, NULL, 0);
+	etl_rerun("etl@1", DTSS_RERUN_FAILED, NULL, DTSS_E_INVALID);
+	etl_ask((struct dtss_run_request){ .op = DTSS_RUNS_RERUN,
+					   .name = "etl@1",
+					   .flags = DTSS_RERUN_FAILED,
+					   .allow = DTSS_WARNING_BIT(DTSS_WARNING_OLD_DEFINITION) },
+		NULL, 0);
 	ck_assert_str_eq(etl_work("report"), "etl@1:" REPAIR);
 	ck_assert_uint_eq(etl_get("etl@1")->version, version);
 	etl_rerun("etl@1", DTSS_RERUN_FAILED | DTSS_RERUN_LATEST, NULL, 0);
