@@ -218,7 +218,7 @@ static void note_losses(const struct cli *cli, const json_t *map, const json_t *
 	if (number == 0 || (is_unreachable(cell) && !cli->force))
 		return;
 	say("note: removing cell %lld loses its %sfinished tasks, workflow runs, usage and audit entries; they remain only in "
-	    "that cell's store, so after_run waits for those runs again, and a backfill repeats them; "
+	    "that cell's store, so after_run waits for those runs again, and only a backfill with --force repeats them; "
 	    "uploads that it may use are kept until you run 'dtss store gc --take-over'",
 	    number, is_unreachable(cell) ? "unfinished tasks, schedules, " : "");
 	json_array_foreach (is_unreachable(cell) ? json_object_get(map, "queues") : NULL, i, queue)

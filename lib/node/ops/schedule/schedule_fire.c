@@ -29,8 +29,12 @@ struct node_fire {
 	int has_runs;        /* 1: the runs of workflows have records, which are searched last. */
 	int outdated;        /* 1: the slot may have got a task since the search began */
 	int may_repeat; /* 1: the request is forced, or the time's earlier run is stored and was cancelled or replaced. */
-	int is_counting; /* 1: the search has ended, and the census has begun. */
+	int is_counting;    /* 1: the search has ended, and the census has begun. */
+	int counts_records; /* 1: the census counts the records of workflow runs, which outlast their tasks. */
 	struct census census;
+	const uint64_t
+		*counted; /* the tasks that the census found in the engine and history has yet to pass, ascending */
+	size_t counted_left;
 };
 
 static node_resume schedule_fire_resume;
@@ -173,6 +177,39 @@ static void fire_count_task(struct node_fire *fire, const struct dtss_task_view 
 		census_count(&fire->census, view->id.v, view->created_ns, slot_ns);
 }
 
+/* A task may move from the engine to the history during the census, and must not count twice. */
+static void fire_count_finished(struct node_fire *fire, const struct dtss_task_view *view)
+{
+	for (; fire->counted_left > 0 && *fire->counted < view->id.v; fire->counted_left--)
+		fire->counted++;
+	if (fire->counted_left == 0 || *fire->counted != view->id.v)
+		fire_count_task(fire, view);
+}
+
+/* Returns 0 or DTSS_E_NOMEM. */
+static int fire_count_engine(struct dtss_node *n, struct node_request *r)
+{
+	struct node_fire *fire = OP_FIRE(r);
+	struct dtss_task_filter filter = fire_filter(fire);
+	struct dtss_task_view view;
+	size_t count = 0;
+	uint64_t *ids;
+	int rc;
+
+	for (; (rc = dtss_sched_task_next(n->sched, &filter, &view)) == 0; filter.after = view.id.v)
+		count++;
+	fire->counted = ids = keep_array(&r->keep, count + 1, sizeof *ids);
+	if (rc != DTSS_E_NOT_FOUND || ids == NULL)
+		return DTSS_E_NOMEM;
+	for (filter.after = 0; fire->counted_left < count; filter.after = view.id.v) {
+		if (dtss_sched_task_next(n->sched, &filter, &view) != 0)
+			return DTSS_E_NOMEM;
+		fire_count_task(fire, &view);
+		ids[fire->counted_left++] = view.id.v;
+	}
+	return 0;
+}
+
 static void fire_count_run(struct node_request *r, const struct dtss_run *run)
 {
 	if (scope_hash(run->owner) == OP_FIRE(r)->owner)
@@ -223,7 +260,7 @@ static int fire_search_page(struct dtss_node *n, struct node_request *r, const s
 		if (rc < 0)
 			return rc;
 		if (OP_FIRE(r)->is_counting)
-			fire_count_task(OP_FIRE(r), view);
+			fire_count_finished(OP_FIRE(r), view);
 		else
 			rc = fire_compare(r, view);
 		dtss_task_view_free(view, &n->mem);
@@ -277,7 +314,13 @@ static void fire_count(struct dtss_node *n, struct node_request *r, const struct
 
 	fire->census = census_begin(n, one, fire->slot_ns);
 	fire->is_counting = 1;
+	fire->counts_records = one->plan.def.task_count > 0 && fire->has_runs;
 	fire->after = 0;
+	fire->counted_left = 0;
+	if (!fire->counts_records && fire_count_engine(n, r) != 0) {
+		node_answer(n, r, DTSS_E_NOMEM, 0);
+		return;
+	}
 	r->resume = schedule_fire_resume;
 	if (!node_hold_unless_stored(n, r, schedule_fire_resume))
 		node_queue_push(&n->later, r);
@@ -335,19 +378,6 @@ static void fire_runs_counted(struct dtss_node *n, struct dtss_time now, struct 
 	fire_conclude(n, now, r, 0);
 }
 
-/* The records of a workflow's runs outlast their tasks. */
-static void fire_count_stored(struct dtss_node *n, struct node_request *r)
-{
-	size_t at;
-	const struct node_schedule *one = schedule_find(n, OP_FIRE(r)->name, &at);
-
-	if (one != NULL && one->plan.def.task_count > 0 && OP_FIRE(r)->has_runs)
-		run_list_each(n, r, &(struct dtss_run_request){ .schedule = OP_FIRE(r)->name, .limit = DTSS_LIST_MAX },
-			      fire_count_run, fire_runs_counted);
-	else
-		fire_ask(n, r);
-}
-
 static void fire_runs_listed(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 			     const struct dtss_store_done *done)
 {
@@ -391,8 +421,9 @@ static void schedule_fire_resume(struct dtss_node *n, struct dtss_time now, stru
 	int rc = done != NULL ? fire_search_page(n, r, done) : 0;
 	const int searches_runs = OP_FIRE(r)->has_runs && n->ops->runs.count > 0 && !OP_FIRE(r)->is_counting;
 
-	if (done == NULL && OP_FIRE(r)->is_counting) {
-		fire_count_stored(n, r);
+	if (done == NULL && OP_FIRE(r)->is_counting && OP_FIRE(r)->counts_records) {
+		run_list_each(n, r, &(struct dtss_run_request){ .schedule = OP_FIRE(r)->name, .limit = DTSS_LIST_MAX },
+			      fire_count_run, fire_runs_counted);
 	} else if (done == NULL) {
 		fire_ask(n, r);
 	} else if (rc == 0 && done->u.rows.next == 0 && searches_runs) {
