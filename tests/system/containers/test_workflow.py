@@ -45,7 +45,7 @@ network: none
 tasks:
   script: echo script
   list: {run: [pwd]}
-  wrapped: {entrypoint: echo, run: exit 3}
+  wrapped: {entrypoint: echo, shell: /bin/sh, run: exit 3}
   cleared: {entrypoint: "", run: [echo, cleared]}
 """)
     cluster.dtss("wait", "--group", group)
@@ -57,6 +57,20 @@ tasks:
     assert cluster.wait_state(line["id"], "failed")["exit_code"] == 3
     assert cluster.run(*image, "--entrypoint", "echo").stdout == "\n"
     assert cluster.run(*image, "--entrypoint", "", "--", "echo", "direct").stdout == "direct\n"
+
+
+def test_a_script_is_checked_in_an_image_without_bash(cluster):
+    group = cluster.dtss("submit", "-f", "-", input=f"""
+image: {IMAGE}
+network: none
+tasks:
+  early: test ! -e /bin/bash; if seq 200000 | grep -q 1; then yes | head -1; fi
+  broken: sh -c 'exit 3' | gzip >/dev/null; echo on
+""")
+    tasks = {task["name"]: task["id"] for task in cluster.api("GET", f"tasks?group={group}")["tasks"]}
+    cluster.wait_state(tasks["early"], "succeeded")
+    assert cluster.dtss("logs", tasks["early"]) == "y"
+    assert cluster.wait_state(tasks["broken"], "failed")["exit_code"] == 3
 
 
 def test_the_log_of_a_group_has_no_hint_about_its_arrays(new_cluster):

@@ -298,7 +298,8 @@ def test_a_command_bypasses_the_entrypoint_of_the_image(cluster, page):
     page.type("[name=argv]", "exit 3")
     page.click("button", "Submit")
     page.find(".why", "working container engine")
-    assert [task["entrypoint"] for task in cluster.api("GET", "tasks")["tasks"]] == [""]
+    [task] = cluster.api("GET", "tasks")["tasks"]
+    assert (task["entrypoint"], task["checked_shell"]) == ("", True)
 
 
 def test_a_container_task_is_submitted_and_shown(cluster, page):
