@@ -150,7 +150,7 @@ def a_backfill_does_not_silently_repeat_the_days_of_a_missing_cell():
     until(lambda: 'dtss_cell_reachable{cell="1"} 0' in a.request("metrics").text)
     backfill = "schedule", "backfill", "etl", *days(5)
     has(a.dtss(*backfill, status=1), "a cell is unreachable", "--force")
-    has(a.spawn("cell", "rm", "1", "--force").finish()[1], "a backfill repeats them")
+    has(a.spawn("cell", "rm", "1", "--force").finish()[1], "--force repeats them")
     has(a.dtss(*backfill, status=1), "refused 1 ", "--force")
     same(states(a, "etl"), [])
     waiting = a.dtss("schedule", "backfill", "report", *days(5), "--force").split()[-1]

@@ -218,7 +218,7 @@ def no_run_hides_a_file_that_a_restore_has_lost() -> None:
     Path("in").mkdir()
     agent = server.agent("w")
     server.dtss("schedule", "add", "s", "--on", "w", "--on-file", f"{Path.cwd()}/in/*", "--cwd", Path.cwd(), "--",
-                "sh", "-c", 'basename "${DTSS_PAYLOAD:-manual}" >>log')
+                "sh", "-c", 'basename "${DTSS_FILE:-manual}" >>log')
     cleanup.spawn("dtss", "store", "backup", "--path", "s.db", "copy").finish()
     cleanup.shell("echo >in/lost")
     server.wait_state(until(lambda: server.call("/tasks")["tasks"], "the file has a task")[0]["id"], "succeeded")
