@@ -65,7 +65,7 @@ START_TEST(a_file_names_its_tasks)
 	expect("echo '[{\"name\":\"load\",\"argv\":[\"false\"],\"after\":[\"extract\"]},"
 	       "{\"name\":\"extract\",\"argv\":[\"true\"]},"
 	       "{\"name\":\"alarm\",\"argv\":[\"echo\",\"wake up\"],\"after\":[\"notok:load\"]}]' >flow.json;"
-	       "dtss submit --key night --file flow.json; dtss wait --name alarm; dtss logs 3;"
+	       "dtss submit --key night --allow missed_failure --file flow.json; dtss wait --name alarm; dtss logs 3;"
 	       "dtss submit --key night --file flow.json",
 	       "2\n1\n3\nwake up\n2\n1\n3\n");
 }
@@ -95,7 +95,8 @@ static void post(const char *body, long status)
 
 START_TEST(a_dependency_is_said_in_several_ways_and_shown_in_one)
 {
-	post("[{\"name\":\"a\",\"argv\":[\"a\"]},{\"name\":\"12\",\"argv\":[\"b\"]},{\"argv\":[\"c\"],\"after\":"
+	post("[{\"name\":\"a\",\"argv\":[\"a\"]},{\"name\":\"12\",\"argv\":[\"b\"]},"
+	     "{\"argv\":[\"c\"],\"allow\":[\"never_runs\"],\"after\":"
 	     "[\"a\",\"notok:a\",{\"task\":\"12\",\"when\":\"started\"}]}]",
 	     201);
 	ck_assert_int_eq(http_int(&reply, "tasks.2.after.0"), 1);

@@ -16,7 +16,7 @@ START_TEST(a_workflow_runs_in_order_and_cleans_up)
 		      "tasks:\n"
 		      "  load: {run: echo load \"$DAY\", after: extract, env: {DAY: $day}}\n"
 		      "  extract: [echo, $db, a b]\n"
-		      "  alarm: {run: echo alarm, after: notok:load}\n"
+		      "  alarm: {run: echo alarm, after: notok:load, allow: missed_failure}\n"
 		      "finally: echo bye\n");
 	yields("dtss submit -f etl.yaml --key 1 --set db='x; $(y)' --set 'day=1 May' && "
 	       "dtss wait --group etl-1 && dtss logs $(dtss ls --group etl-1 --columns id | sort -n) && "
