@@ -2,7 +2,7 @@
 #ifndef DTSS_WARNING_H
 #define DTSS_WARNING_H
 
-/* Warnings about work that was probably lost or misunderstood. See dtss_warnings(7) and dtss_task_warnings(3). */
+/* Warnings about requests, tasks, runs and schedules. See dtss_warnings(7) and dtss_task_warnings(3). */
 #include <dtss/reason.h>
 
 #define DTSS_WARNINGS_MAX 16     /* of one task or one response */

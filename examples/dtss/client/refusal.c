@@ -3,6 +3,7 @@
 
 #include <stdarg.h>
 #include <stdio.h>
+#include <string.h>
 #include "dtss/base/member.h"
 #include "dtss/client/again.h"
 #include "dtss/client/key.h"
@@ -44,12 +45,16 @@ json_t *refusal_repeated_task(const char *workflow, const char *task)
 
 static int is_repetition(const json_t *task)
 {
+	static char repeated[sizeof first_key]; /* Each line of a file may have the same mistake. */
 	const char *key = json_object_get(task, "key") ? task_text(task, "key") : first_key;
 	long long id;
 
 	if (!online || !key[0] || json_is_true(json_object_get(task, "unique")))
 		return 0;
-	return key_look_up(online, key, &id) == KEY_REMEMBERED;
+	if (strcmp(key, repeated) != 0 && key_look_up(online, key, &id) != KEY_REMEMBERED)
+		return 0;
+	snprintf(repeated, sizeof repeated, "%s", key);
+	return 1;
 }
 
 int refuse_at(const json_t *task, uint32_t code, const char *place, const char *message)

@@ -476,6 +476,8 @@ int jobs_read(struct cli *cli, struct jobs *jobs, char *text, size_t len)
 		rc = take_shared(probe, cli);
 		json_decref(probe);
 	}
+	if (rc == 0 && cli->lines)
+		rc = needs_note(cli->task);
 	if (rc == 0 && jobs->count == 0) {
 		say("%s: no tasks found in %s", option, path);
 		rc = -1;
