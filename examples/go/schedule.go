@@ -141,8 +141,9 @@ func (j *Jobs) ResumeSchedule(ctx context.Context, name string) error {
 	return explainMissing(err, name)
 }
 
-// RunSchedule submits the task of a schedule now, and returns its ID. It does so even if the schedule is paused or its
-// previous run is unfinished. If the request is resent after an outage, it runs once, but the ID is that of the newest run.
+// RunSchedule submits the task of a schedule now, and returns its ID. It does so even if the schedule is paused. The
+// task waits for unfinished runs, unless they may overlap. If the request is resent after an outage, it runs once, but the ID
+// is that of the newest run.
 func (j *Jobs) RunSchedule(ctx context.Context, name string) (uint64, error) {
 	before, err := j.ScheduleInfo(ctx, name)
 	if err != nil {
@@ -150,8 +151,7 @@ func (j *Jobs) RunSchedule(ctx context.Context, name string) (uint64, error) {
 	}
 	after, err := j.oneSchedule(ctx, scheduleFire, name)
 	if err == nil && after.Task == nil && after.LastTask == before.LastTask { // A schedule for each worker can submit nothing.
-		return 0, fail(ErrState.Code, "schedule %q has submitted no task, because each of its workers is offline or is still "+
-			"running its previous task", name)
+		return 0, fail(ErrState.Code, "schedule %q has submitted no task, because each of its workers is offline", name)
 	}
 	return after.LastTask, err
 }

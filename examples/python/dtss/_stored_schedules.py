@@ -116,8 +116,7 @@ def read(queue: Queue, name: str) -> Optional[ScheduleInfo]:
 def run(queue: Queue, name: str) -> Job[Any]:
     info = request(queue, c.DTSS_SCHEDULE_FIRE, name)
     if info.last_job is None:
-        raise Error(f"schedule {name!r} has submitted no job, because each of its workers is offline or is still "
-                    "running its previous job")
+        raise Error(f"schedule {name!r} has submitted no job, because each of its workers is offline")
     task = queue.tasks.get(info.task or "")
     if task is None:
         return Job(queue, info.last_job, raw=info.arguments is None)

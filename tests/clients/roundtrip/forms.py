@@ -15,6 +15,8 @@ def same(value):
 
 
 Member = namedtuple("Member", "name write read", defaults=(same, same))
+# These tell a requested 0 from an unset field, which the model does not. story/schedule_safety tests them.
+ZERO_MARKS = {"retry.queue_default", "explicit_zeros"}
 
 
 class Form(dict):
@@ -48,7 +50,8 @@ class Form(dict):
         flat = self.flat(native)
         values = {name: member.read(flat[member.name]) for name, member in self.items()
                   if flat.get(member.name) is not None}
-        return canonical({**values, **{f"unknown {name}": True for name in flat.keys() - self.names()}}, self.table)
+        unknown = flat.keys() - self.names() - ZERO_MARKS
+        return canonical({**values, **{f"unknown {name}": True for name in unknown}}, self.table)
 
 
 def time_text(ns):

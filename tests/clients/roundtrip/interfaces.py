@@ -103,7 +103,7 @@ class Http(Interface):
         spec, retry, rule, schedule, run, parameter = (
             schemas[name]["properties"].keys()
             for name in ("Spec", "Retry", "Rule", "Schedule", "RunSubmission", "Parameter"))
-        return (({*spec, *(f"retry.{name}" for name in retry)} - {"retry", *JOB} - forms.JSON.names())
+        return (({*spec, *(f"retry.{name}" for name in retry)} - {"retry", *JOB, *forms.ZERO_MARKS} - forms.JSON.names())
                 | (rule - {*forms.json_rule({}), "action"}) | (schedule - SCHEDULE.keys() - WORKFLOW.keys())
                 | (run - {"workflow", "parameters", "tasks"}) | (parameter - {"name", "value", "fixed"}))
 
@@ -179,7 +179,7 @@ class Grpc(Http):
     def unknown(self):
         spec, retry, rule = (stubs.message(f"dtss.v1.{name}").DESCRIPTOR.fields_by_name.keys()
                              for name in ("TaskSpec", "RetryPolicy", "RetryPolicy.Rule"))
-        return (({*spec, *(f"retry.{name}" for name in retry)} - {"retry", *JOB} - forms.GRPC.names())
+        return (({*spec, *(f"retry.{name}" for name in retry)} - {"retry", *JOB, *forms.ZERO_MARKS} - forms.GRPC.names())
                 | (set(rule) - {*forms.json_rule({}), "action"}))
 
     @classmethod
@@ -360,7 +360,7 @@ class C(Program):
     def unknown(self):
         spec = c_members("dtss/task.h", "dtss_task_spec") - {"affinity", "affinity_host", "retry"}
         retry = {f"retry.{name}" for name in c_members("dtss/policy.h", "dtss_retry")}
-        return (((spec | retry) - forms.C.names())
+        return (((spec | retry) - forms.C.names() - forms.ZERO_MARKS)
                 | (c_members("dtss/policy.h", "dtss_retry_rule") - {"causes", "action", "exit_min", "exit_max"})
                 | (c_members("dtss/task.h", "dtss_rate") - {"key", "count", "period_ms", "burst"})
                 | (c_members("dtss/schedule.h", "dtss_schedule") - forms.C_SCHEDULE.names() -
