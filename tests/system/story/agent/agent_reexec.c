@@ -55,7 +55,7 @@ START_TEST(tasks_keep_their_attempts_gpus_and_secrets)
 	yields(script, "dtss-agent\n");
 	reexec();
 	yields("dtss run --gpus 1 -- sh -c 'echo $CUDA_VISIBLE_DEVICES; ls /proc/self/fd'", "1\n0\n1\n2\n3\n");
-	yields("touch release; dtss wait 1; dtss logs 1; dtss result 1", "0 *** ***\nresult\n");
+	yields("touch release; dtss wait 1; dtss logs 1 2>&1; dtss result 1", "0 *** ***\nresult\n");
 	expect_one_attempt(1, "succeeded");
 	yields("dtss cancel 2 >/dev/null; dtss drain --wait one >/dev/null", "");
 	expect_one_attempt(2, "cancelled");

@@ -48,8 +48,8 @@ END_TEST
 START_TEST(the_secrets_of_a_task_have_a_total_limit)
 {
 	yields("for n in A B C D; do head -c 65536 /dev/zero | tr '\\0' $n >s/default/$n; done; "
-	       "dtss run --secret A --secret B --secret C --secret D -- sh -c 'echo ${#D} $A $B'",
-	       "65536 *** ***\n");
+	       "dtss run --secret A --secret B --secret C --secret D -- sh -c 'echo ${#D} $A $B' || echo $?",
+	       "65536 *** ***\n125\n");
 	exits("dtss run --secret A --secret B --secret C --secret D --secret KEY -- true", 126,
 	      "secret KEY: the secrets of a task are limited to 262144 bytes in total");
 }

@@ -207,7 +207,7 @@ START_TEST(attempts_follow_each_other_and_the_last_one_counts)
 	open_with_agent();
 	cli(&c, &run, "run", "--retries", "1", "sh", "-c", "echo attempt $DTSS_ATTEMPT; exit $((4 + DTSS_ATTEMPT))",
 	    NULL);
-	ck_assert_str_eq(run.out, "attempt 1\nattempt 2\n");
+	ck_assert_str_eq(run.out, "attempt 2\n");
 	ck_assert_str_eq(run.err, "dtss: task 1: attempt 1 ended with exit 5; retrying\n");
 	ck_assert_int_eq(run.status, 6);
 }

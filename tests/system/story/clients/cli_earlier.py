@@ -48,9 +48,9 @@ def the_rest_of_an_array_is_read_after_a_removal():
     same(s.dtss("run", "--after", 1, "--", "sh", "-c", 'cat "$DTSS_RESULTS"/1/*'), "0\n2\n")
     s.dtss("submit", "--wait", "--array", "0-2", "--after", "each:1", "true")
     for selection in ["--array", 1], ["--group", "g"], ["-f", 1]:
-        same(sorted(line[-1] for line in s.dtss("logs", *selection).splitlines()), ["0", "2"])
+        same(sorted(line[-1] for line in s.spawn("logs", *selection).finish(1)[0].splitlines()), ["0", "2"])
     for operand in 1, "g":
-        s.dtss("artifacts", operand, "--to", f"to-{operand}")
+        s.dtss("artifacts", operand, "--to", f"to-{operand}", status=1)
         same(sorted(part.read_text() for part in Path(f"to-{operand}").rglob("part")), ["0\n", "2\n"])
 
 

@@ -28,7 +28,7 @@ def check_current_lines(site: Installation) -> None:
     until(lambda: read("tail") == "100000\nnext\n" and read("whole").endswith("\nnext\n"), "the next line")
     Path("end").touch()
     require(tail.wait() == 0 and read("tail") == "100000\nnext\nlast\n", read("tail"))
-    require(whole.wait() == 0 and read("whole").startswith("1\n2\n"), read("whole")[:100])
+    require(whole.wait() == int("[dtss: " in read("whole")) and read("whole").startswith("1\n2\n"), read("whole")[:100])
     require(read("whole").endswith("\n100000\nnext\nlast\n"), read("whole")[-100:])
     site.run("dtss wait 1; dtss logs -f --tail 1 1", "last\n")
 

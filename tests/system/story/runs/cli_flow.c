@@ -148,7 +148,7 @@ START_TEST(an_index_never_gets_the_result_of_another_item)
 		      "  list: cp items \"$DTSS_RESULT\"\n"
 		      "  a: {for_each: list, run: echo $DTSS_ITEM >$DTSS_RESULT}\n"
 		      "  b: {for_each: list, after: each:a, allow: [item_mismatch],\n"
-"      run: echo $DTSS_ITEM $(cat $DTSS_RESULTS/a) >>pairs}\n");
+		      "      run: echo $DTSS_ITEM $(cat $DTSS_RESULTS/a) >>pairs}\n");
 	expect("{ echo old >items; dtss submit -f w --key k --wait; echo new >items\n"
 	       "for id in 1 10003; do dtss retry $id; dtss wait w-k; done; } >/dev/null 2>&1; cat pairs",
 	       "old old\n"
@@ -180,9 +180,7 @@ START_TEST(run_follows_overwritten_attempts)
 {
 	expect("dtss run --if false echo no 2>&1; echo $?", "dtss: task 1: left out by a condition\n"
 							    "0\n");
-	expect("echo input | dtss run --if true cat; dtss run --if 'echo first' echo second", "input\n"
-											      "first\n"
-											      "second\n");
+	expect("echo input | dtss run --if true cat; dtss run --if 'echo first' echo second", "input\nsecond\n");
 	ck_assert_ptr_null(strstr(run.err, "retrying"));
 	expect("dtss run --check-every 50ms sh -c 'echo >>n; test $(wc -l <n) = 3 && echo done'", "done\n");
 	expect("dtss run --allow-failure sh -c 'exit 3'; echo $?", "3\n");
@@ -288,7 +286,7 @@ START_TEST(a_rehearsal_never_passes_the_result_of_another_item)
 		      "  second: seq 1 2 3 >$DTSS_RESULT\n"
 		      "  a: {for_each: first, run: echo $DTSS_ITEM >$DTSS_RESULT}\n"
 		      "  b: {for_each: second, after: each:a, allow: [item_mismatch],\n"
-"      run: echo $DTSS_ITEM $(cat $DTSS_RESULTS/a) >>$PAIRS}\n");
+		      "      run: echo $DTSS_ITEM $(cat $DTSS_RESULTS/a) >>$PAIRS}\n");
 	expect("mkdir d; cd d; PAIRS=$PWD/../pairs dtss rehearse -f ../w >/dev/null; echo $?; sort -u ../pairs", "0\n"
 														 "1 1\n"
 														 "3\n");

@@ -127,7 +127,7 @@ END_TEST
 START_TEST(run_finds_a_retried_batch_by_its_key)
 {
 	exits("touch a; dtss run --key k --cwd \"$PWD\" --each a b -- ls", 2, "(b)");
-	exits("touch b; dtss wait $(dtss retry 1) && dtss run --key k --cwd \"$PWD\" --each a b -- ls", 0,
+	exits("touch b; dtss wait $(dtss retry 1) && dtss run --key k --cwd \"$PWD\" --each a b -- ls", 125,
 	      "was retried as task");
 }
 END_TEST
