@@ -18,7 +18,7 @@ static const struct json_field warning_fields[] = {
 	  .write = json_reason_code_write,
 	  WARNING(reason),
 	  .flags = JSON_THERE,
-	  .about = "Stable code, such as left_files; see dtss_warnings(7)" },
+	  .about = "Stable code, such as no_worker; see dtss_warnings(7)" },
 	{ .name = "subject", .kind = &kind_word, WARNING(subject), .flags = JSON_THERE, .words = &subjects },
 	{ .name = "message",
 	  .kind = &kind_text,
@@ -59,7 +59,7 @@ void json_task_warnings_write(struct text *t, const struct json_field *field, co
 
 /* ---- a set of codes ---- */
 
-#define SET_EXPECTED "codes from dtss_warnings(7), such as left_files"
+#define SET_EXPECTED "codes from dtss_warnings(7), such as no_worker"
 
 static uint64_t bit_of(const json_t *code)
 {

@@ -21,6 +21,9 @@
 #include "dtss-agent/net/denied.h"
 #include "dtss-agent/secret/mask.h"
 
+#define FINGERPRINT_UNKNOWN 0
+#define FINGERPRINT_EMPTY 1
+
 enum client_state {
 	CLIENT_SILENT = 0, /* it has not asked yet */
 	CLIENT_ASKS,       /* the book is not there yet */
@@ -196,7 +199,7 @@ static int fingerprint_entry(void *ctx, const struct walk_entry *entry)
 	return ++f->entries > STEP_FILES_LOOK_MAX;
 }
 
-/* Returns a hash of the files that end with the attempt: its result and its temporary directory. 0: they cannot all be read. */
+/* Returns a hash of the files that end with the attempt: its result and its temporary directory. */
 static uint64_t files_fingerprint(const struct steps *s)
 {
 	struct fingerprint f = { 0 };
@@ -207,13 +210,13 @@ static uint64_t files_fingerprint(const struct steps *s)
 	if (lstat(result, &st) == 0)
 		f.sum = received_hash("", &st, 0);
 	if (s->dir && !walk_tree(s->dir, fingerprint_entry, &f))
-		return 0;
-	return f.sum ? f.sum : 1;
+		return FINGERPRINT_UNKNOWN;
+	return f.sum ? f.sum : FINGERPRINT_EMPTY;
 }
 
 static void details_add(struct steps *s, const struct steps_client *c)
 {
-	const int has_changed_files = c->files == 0 || files_fingerprint(s) != c->files;
+	const int has_changed_files = c->files == FINGERPRINT_UNKNOWN || files_fingerprint(s) != c->files;
 	const uint32_t value = htole32(c->hash | (uint32_t)has_changed_files);
 
 	if (c->hash) /* If this fails, the step is skipped without a check. */
@@ -601,6 +604,8 @@ static void clients_transfer(struct steps *s, struct steps_client **at, struct s
 		STATE_NUMBER(item, "state", (*at)->state);
 		STATE_NUMBER(item, "end", (*at)->end);
 		STATE_NUMBER(item, "hash", (*at)->hash);
+		if (!state_saving(item)) /* data 0.9: its state has no fingerprint. */
+			(*at)->files = FINGERPRINT_EMPTY;
 		STATE_NUMBER(item, "fingerprint", (*at)->files);
 		STATE_CHARS(item, "name", (*at)->name);
 	}

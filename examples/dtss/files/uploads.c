@@ -31,7 +31,13 @@ static void base_directory(const char *file, char dir[PATH_LEN_MAX])
 /* This is only a notice, because the pattern does what it would do in a shell. */
 static void left_tree(void *ctx, const char *link)
 {
+	static json_t *reported; /* dtss apply reads its uploads twice. */
+
 	(void)ctx;
+	if (json_object_get(reported, link))
+		return;
+	reported = reported ? reported : json_object();
+	(void)json_object_set_new_nocheck(reported, link, json_true());
 	say("a wildcard uploads files from outside the directory, through the link \"%.200s\"", link);
 }
 

@@ -104,7 +104,7 @@ const INPUTS = {
     hint: "One SOURCE:TARGET or SOURCE:TARGET:ro on each line.",
     parse: (text) => text.split(/\s*\n\s*/),
   },
-  allow: { label: "Allowed warnings", hint: "Their codes, such as left_files.", parse: parseWords },
+  allow: { label: "Allowed warnings", hint: "Their codes, such as no_worker.", parse: parseWords },
   env: { label: "Environment", rows: 3, hint: "One NAME=VALUE on each line.", parse: parsePairs },
   labels: { label: "Labels", rows: 3, hint: "One NAME=VALUE on each line.", parse: parsePairs },
   headers: { label: "Headers", rows: 3, hint: "One NAME=VALUE on each line.", parse: parsePairs },
