@@ -334,7 +334,7 @@ static int fire(struct backfill *b, struct call *call, const char *slot, const c
 	char rest[RFC3339_LEN + 32], *path;
 	int rc;
 
-	snprintf(rest, sizeof rest, "/fire?slot=%s%s", slot, b->cli->force ? "&force=true" : "");
+	snprintf(rest, sizeof rest, "/fire?slot=%s%s", slot, b->cli->force ? "&force=1" : "");
 	path = schedule_path(task_text(b->schedule, "name"), rest);
 	if (!path)
 		return -1;

@@ -68,8 +68,8 @@ struct fire_query {
 static const struct json_field fire_fields[] = {
 	{ JSON_MEMBER(struct fire_query, slot), .kind = &kind_time,
 	  .about = "Past scheduled time to run; it must not have a task yet (default: now)" },
-	{ JSON_MEMBER(struct fire_query, force), .kind = &kind_truth,
-	  .about = "Run that time even if its earlier run may have been removed from the history" },
+	{ JSON_MEMBER(struct fire_query, force), .kind = &kind_number, .max = 1,
+	  .about = "Set to 1 to run that time even if its earlier run may have been removed from the history" },
 };
 const struct json_shape api_schedule_fire_query = { JSON_SHAPE("ScheduleFireQuery", fire_fields, struct fire_query) };
 

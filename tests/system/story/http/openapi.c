@@ -199,7 +199,7 @@ static const struct step {
 	{ "POST", SCHEDULES, "{\"name\":\"t\",\"cron\":\"@never\",\"task\":{\"argv\":[\"a\"]}}", 400 },
 	{ "POST", SCHEDULES "?new=1", "{\"name\":\"t\",\"cron\":\"@daily\",\"task\":{\"argv\":[\"a\"]}}", 409 },
 	{ "POST", SCHEDULES "/s/fire?slot=2026-01-02T17:30:00Z", "", 200 },
-	{ "POST", SCHEDULES "/s/fire?force=true&slot=2026-01-02T17:30:00Z", "", 409 },
+	{ "POST", SCHEDULES "/s/fire?force=1&slot=2026-01-02T17:30:00Z", "", 409 },
 	{ "POST", SCHEDULES "/s/file?created=2026-01-02T17:30:00Z", "/in/a", 404 },
 	{ "POST", SCHEDULES "/s/file", "/in/a", 409 },
 	{ "POST", SCHEDULES "/s/pause", "", 200 },
