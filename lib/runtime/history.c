@@ -4,7 +4,7 @@
 
 /* The attempts of a task, and what each of them wrote to stderr. */
 
-struct history {
+struct attempt_history {
 	struct hub_attempt *attempts;
 	uint64_t *count;
 };
@@ -31,7 +31,7 @@ static int history_declined(const struct dtss_attempt_view *attempt)
 static void history_keep_attempts(struct hub_ask *ask, const struct dtss_answer *answer)
 {
 	const struct dtss_task_view *view = answer->u.task;
-	const struct history *history = ask->out;
+	const struct attempt_history *history = ask->out;
 
 	for (size_t i = 0; i < view->attempt_count && i < *history->count; i++) {
 		const struct dtss_attempt_view *from = &view->attempts[i];
@@ -51,7 +51,7 @@ static void history_keep_attempts(struct hub_ask *ask, const struct dtss_answer 
 
 int hub_attempts(struct hub *h, uint64_t task, struct hub_attempt *ret_attempts, uint64_t *count)
 {
-	struct history history = { ret_attempts, count };
+	struct attempt_history history = { ret_attempts, count };
 	struct hub_ask ask = { .keep = history_keep_attempts, .out = &history };
 
 	ask.request.u.task.v = task;
