@@ -439,6 +439,7 @@ int command_submit(struct cli *cli)
 	struct task_set set = { .since_ns = dtss_now().wall_ns };
 	const int has_command = submit_has_command(cli);
 	const int ignores_input = has_command && !cli->no_input;
+	json_int_t first_of_file;
 	int status;
 
 	if (has_command + (cli->file != NULL) + (cli->lines != NULL) != 1)
@@ -469,8 +470,11 @@ int command_submit(struct cli *cli)
 		(void)needs_check(cli);
 	if (set.count > 0 && cli->terminal && !has_command && !cli->json)
 		print_range(&set);
+	first_of_file = cli->file && set.count > 0 ? set.tasks[0].id : 0;
 	if (set.count > 0 && wait_for(cli, &set) != CLI_OK)
 		status = CLI_FAILED;
+	if (status == CLI_OK && first_of_file > 0)
+		status = wait_check_run_of(cli, first_of_file);
 	if (status == CLI_OK && ignores_input && cli->wait && unused_input_check(cli->task) != 0)
 		status = CLI_FAILED;
 	return status;

@@ -9,10 +9,10 @@
  * CLI_OK: all succeeded. */
 int wait_for(struct cli *cli, struct task_set *set);
 /*
- * Call it when all tasks of a group have succeeded. Returns CLI_FAILED after printing why if the group is a run that is stale, or
- * that has lost the tasks which failed; otherwise CLI_OK.
+ * Call it when all tasks that were submitted with this one have succeeded. Returns CLI_FAILED after printing why if they are a run
+ * that is stale, or that has lost the tasks which failed; otherwise CLI_OK.
  */
-int wait_check_run(const struct cli *cli, const char *name);
+int wait_check_run_of(const struct cli *cli, json_int_t id);
 /* How many did not succeed, with the command that lists just these. */
 void wait_tell_rest(const struct cli *cli, const struct task_set *set, size_t failed);
 

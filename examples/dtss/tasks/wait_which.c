@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
+#include "dtss/client/again.h"
 #include "dtss/client/filter.h"
 #include "dtss/client/pages.h"
 #include "dtss/client/runs.h"
@@ -70,7 +71,8 @@ static int wait_for_more(struct cli *cli, const char *group, json_int_t after, i
 	return status;
 }
 
-int wait_check_run(const struct cli *cli, const char *name)
+/* The remaining tasks of an incomplete run may all have succeeded although the run has not, and so have those of a stale run. */
+static int check_run(const struct cli *cli, const char *name)
 {
 	json_t *run = runs_get(cli, name);
 	int status = CLI_OK;
@@ -86,6 +88,18 @@ int wait_check_run(const struct cli *cli, const char *name)
 		status = CLI_FAILED;
 	}
 	json_decref(run);
+	return status;
+}
+
+int wait_check_run_of(const struct cli *cli, json_int_t id)
+{
+	struct call call = { .quiet = 1, .advisory = 1 };
+	const char *group = call_ask_task(cli, &call, id) == 0 ?
+				    task_text(json_object_get(call.json, "labels"), DTSS_LABEL_GROUP) :
+				    "";
+	const int status = group[0] ? check_run(cli, group) : CLI_OK;
+
+	call_fini(&call);
 	return status;
 }
 
@@ -123,7 +137,7 @@ int command_wait(struct cli *cli)
 		json_int_t last = last_id(&set);
 
 		status = wait_for_more(cli, whole ? group : NULL, last, wait_for(cli, &set));
-		return status == CLI_OK && whole ? wait_check_run(cli, group) : status;
+		return status == CLI_OK && whole ? check_run(cli, group) : status;
 	}
 	task_set_fini(&set);
 	return status;

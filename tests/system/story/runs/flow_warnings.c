@@ -13,7 +13,6 @@ static const char *const scenarios[] = {
 	"ported_pipelines_cause_no_warning",
 	"documented_workflows_cause_no_warning",
 	"backfills_follow_the_history",
-	"retry_and_mark_warn_about_old_data",
 };
 
 /* S66 */

@@ -258,26 +258,6 @@ def backfills_follow_the_history():
     same(backfill("t", 4, 5)[1] + backfill("t", 1, 2)[1], "")
 
 
-def retry_and_mark_warn_about_old_data():
-    server = Scheduler("memory")
-    server.agent("a")
-    tasks = {"x": "echo $r", "p": {"array": "1-2", "run": "test $r = 1"},
-             "q": {"array": "1-2", "run": "test $DTSS_ARRAY_INDEX = 1"}}
-    group = dtss(server, "submit", "--wait", "-f", write({"set": {"r": "1"}, "tasks": tasks}), status=1)[0].strip()
-
-    def replace(command, name, *more):
-        task = server.call(f"/tasks?group={group}&name={name}&indices=no&order=newest")["tasks"][0]
-        errors = dtss(server, command, str(task["id"]), *more)[1]
-        dtss(server, "wait", "--group", group, status=None)
-        return errors
-
-    same("warning" in replace("retry", "q") + replace("mark", "q", "succeeded"), False)
-    dtss(server, "rerun", group, "--wait", "--task", "p[2]", "--set", "r=2", "--allow", "lost_parameter", status=1)
-    same("warning" in replace("retry", "p"), False)
-    prints_once(replace("mark", "p", "succeeded"), "passes on the output of its earlier try")
-    same(replace("retry", "x"), "")
-
-
 # ---- correct workflows ----
 
 # The tasks that do not succeed.

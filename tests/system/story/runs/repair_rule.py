@@ -506,7 +506,7 @@ def waiting_for_a_stale_run_fails() -> None:
     run = site.dtss(*submit).strip()
     Path("input").write_text("new")
     site.retry(site.id("get"))
-    for command in ["wait", run], ["wait", "--group", run]:
+    for command in ["wait", run], ["wait", "--group", run], submit:
         has(site.dtss(*command, status=1), f"dtss rerun {run} --stale")
     same(Path("output").read_text(), "old")
     site.dtss("rerun", run, "--stale", "--wait")
