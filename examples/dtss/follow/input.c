@@ -64,7 +64,7 @@ int input_open(struct cli *cli, struct input *in)
 		say("%s", strerror(errno));
 		return -1;
 	}
-	in->is_callers = input_belongs_to_caller(cli->task);
+	in->is_callers = input_belongs_to_caller(cli);
 	input_read(in);
 	in->open = !in->ended || in->len > 0;
 	if (!in->open)

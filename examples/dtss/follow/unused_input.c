@@ -3,6 +3,7 @@
 
 #include <poll.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -11,7 +12,7 @@
 
 #define UNUSED_INPUT_WAIT_MS 100
 
-static int was_checked; /* 1: unused_input_refuse() has seen the input already, and has let it pass. */
+static int had_data; /* 1: unused_input_refuse() has found data already. */
 
 int input_is_present(void)
 {
@@ -23,14 +24,19 @@ int input_is_present(void)
 }
 
 /* A shell without arguments needs a script as its input. */
-static int is_bare_shell(const json_t *task)
+static int is_bare_shell(const struct cli *cli)
 {
-	const json_t *argv = json_object_get(task, "argv");
+	const json_t *argv = json_object_get(cli->task, "argv");
+	const char *program = "";
 
-	return json_array_size(argv) == 1 && (json_lists(task, "argv", "sh") || json_lists(task, "argv", "bash"));
+	if (json_array_size(argv) == 1 && json_is_string(json_array_get(argv, 0)))
+		program = json_string_value(json_array_get(argv, 0));
+	else if (!argv && cli->operand_count == 1) /* The command has not been added to the task yet. */
+		program = cli->operands[0];
+	return strcmp(program, "sh") == 0 || strcmp(program, "bash") == 0;
 }
 
-int input_belongs_to_caller(const json_t *task)
+int input_belongs_to_caller(const struct cli *cli)
 {
 	const off_t offset = lseek(STDIN_FILENO, 0, SEEK_CUR);
 	struct stat own, parent;
@@ -38,7 +44,7 @@ int input_belongs_to_caller(const json_t *task)
 
 	if (offset >= 0)
 		return offset > 0;
-	if (is_bare_shell(task)) /* dash makes a here-document its own input too. */
+	if (is_bare_shell(cli)) /* dash makes a here-document its own input too. */
 		return 0;
 	snprintf(path, sizeof path, "/proc/%d/fd/0", (int)getppid());
 	if (stat(path, &parent) != 0)
@@ -46,13 +52,13 @@ int input_belongs_to_caller(const json_t *task)
 	return fstat(STDIN_FILENO, &own) == 0 && own.st_dev == parent.st_dev && own.st_ino == parent.st_ino;
 }
 
-static int has_unused_data(const json_t *task, int wait_ms)
+static int has_unused_data(const struct cli *cli, int wait_ms)
 {
 	struct pollfd input = { STDIN_FILENO, POLLIN, 0 };
 	struct stat st;
 	int unread = 0;
 
-	if (!input_is_present() || input_belongs_to_caller(task) || fstat(STDIN_FILENO, &st) != 0)
+	if (!input_is_present() || input_belongs_to_caller(cli) || fstat(STDIN_FILENO, &st) != 0)
 		return 0;
 	if (S_ISREG(st.st_mode))
 		return st.st_size > 0;
@@ -67,21 +73,21 @@ static const char *advice(const json_t *task)
 						"use dtss run to forward it, or redirect inside the command";
 }
 
-int unused_input_refuse(const json_t *task)
+int unused_input_refuse(const struct cli *cli)
 {
-	was_checked = has_unused_data(task, UNUSED_INPUT_WAIT_MS);
-	if (!was_checked)
+	had_data = has_unused_data(cli, UNUSED_INPUT_WAIT_MS);
+	if (!had_data)
 		return 0;
-	return refuse_request(task, DTSS_WARNING_IGNORED_INPUT,
+	return refuse_request(cli->task, DTSS_WARNING_IGNORED_INPUT,
 			      "standard input has data that the task would not get; %s, or add </dev/null",
-			      advice(task));
+			      advice(cli->task));
 }
 
-int unused_input_check(const json_t *task)
+int unused_input_check(const struct cli *cli)
 {
-	if (was_checked || json_lists(task, "allow", dtss_reason_code(DTSS_WARNING_IGNORED_INPUT)) ||
-	    !has_unused_data(task, 0))
+	if (had_data || json_lists(cli->task, "allow", dtss_reason_code(DTSS_WARNING_IGNORED_INPUT)) ||
+	    !has_unused_data(cli, 0))
 		return 0;
-	say("the task ran without the data on standard input; %s, or add </dev/null", advice(task));
+	say("the task ran without the data on standard input; %s, or add </dev/null", advice(cli->task));
 	return -1;
 }

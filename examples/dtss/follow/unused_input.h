@@ -9,13 +9,13 @@
 /* Returns 1 unless standard input is a terminal, /dev/null, a directory or closed. */
 int input_is_present(void);
 /* Returns 1 if the input probably belongs to a surrounding script or loop: a partly read file, or the parent's own pipe. */
-int input_belongs_to_caller(const json_t *task);
+int input_belongs_to_caller(const struct cli *cli);
 /*
  * For a command that does not forward standard input, before it submits the task. It waits up to UNUSED_INPUT_WAIT_MS for the
  * writer of a pipe. Returns as refuse_request() does.
  */
-int unused_input_refuse(const json_t *task);
+int unused_input_refuse(const struct cli *cli);
 /* After the task has run: returns -1 after printing an error if a slower writer has provided input meanwhile, and 0 otherwise. */
-int unused_input_check(const json_t *task);
+int unused_input_check(const struct cli *cli);
 
 #endif

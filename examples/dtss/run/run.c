@@ -31,9 +31,9 @@ int command_run(struct cli *cli)
 	    caller_output(cli) != 0)
 		return CLI_NOT_RUN;
 	if (json_object_get(cli->task, "items")) {
-		if ((cli->no_input || unused_input_refuse(cli->task) == 0) && task_complete(cli, &body) == 0)
+		if ((cli->no_input || unused_input_refuse(cli) == 0) && task_complete(cli, &body) == 0)
 			status = each_run(cli, body);
-		if (status == CLI_OK && !cli->no_input && unused_input_check(cli->task) != 0)
+		if (status == CLI_OK && !cli->no_input && unused_input_check(cli) != 0)
 			status = CLI_NOT_RUN;
 	} else if (input_open(cli, &input) == 0 && task_complete(cli, &body) == 0) {
 		plan.body = body;

@@ -454,7 +454,7 @@ int command_submit(struct cli *cli)
 		return CLI_USAGE;
 	if (cli->dry_run)
 		return submit_dry_run(cli);
-	if (indices_after(cli) != 0 || (ignores_input && unused_input_refuse(cli->task) != 0))
+	if (indices_after(cli) != 0 || (ignores_input && unused_input_refuse(cli) != 0))
 		return CLI_FAILED;
 	cli->waited = cli->wait ? &set : NULL;
 	status = cli->on     ? submit_on_each(cli, &call) :
@@ -475,7 +475,7 @@ int command_submit(struct cli *cli)
 		status = CLI_FAILED;
 	if (status == CLI_OK && first_of_file > 0)
 		status = wait_check_run_of(cli, first_of_file);
-	if (status == CLI_OK && ignores_input && cli->wait && unused_input_check(cli->task) != 0)
+	if (status == CLI_OK && ignores_input && cli->wait && unused_input_check(cli) != 0)
 		status = CLI_FAILED;
 	return status;
 }

@@ -475,10 +475,9 @@ int command_schedule_add(struct cli *cli)
 		rc = cli->file ? schedule_take_workflow(cli, cli->schedule) : take_task(cli);
 	if (rc == 0 && !has_trigger(cli))
 		return refuse_without_trigger(cli);
-	if (rc == 0 &&
-	    (schedule_bind(cli->schedule) != 0 || affinity_bind_schedule(cli, cli->schedule) != 0 ||
-	     schedule_take_times(cli, cli->schedule) != 0 || (!cli->file && unused_input_refuse(cli->task) != 0) ||
-	     schedule_warn(cli, cli->schedule, 0) != 0))
+	if (rc == 0 && (schedule_bind(cli->schedule) != 0 || affinity_bind_schedule(cli, cli->schedule) != 0 ||
+			schedule_take_times(cli, cli->schedule) != 0 || (!cli->file && unused_input_refuse(cli) != 0) ||
+			schedule_warn(cli, cli->schedule, 0) != 0))
 		rc = -1;
 	if (rc == 0 && (rc = schedule_put(cli, &call, cli->schedule, 1)) != 0 && call.status == 409 &&
 	    strcmp(task_text(call.json, "field"), "renamed_from") != 0)
