@@ -71,7 +71,7 @@ def test_a_worker_reads_only_for_its_running_attempts(admin):
     assert worker.get(f"{path}&of={array}&index=0&block=1") == b"index"
     assert worker.call("GET", f"{path}&of={array}&index={unrelated - array - 1}") == (204, b"")
     worker.get(f"{path}&of={unrelated}", 409)
-    worker.post(path, manifest(), 409)  # The task declares no artifacts.
+    worker.post(path, manifest("f 0 .profile"), 400)  # The task declares no artifacts.
     other.get(path, 403)
     other.get(path.replace("/worker/", "/other/"), 409)
     admin.post(f"/tasks/{task}/cancel")
@@ -113,7 +113,8 @@ def test_links_do_not_lead_out_of_the_directory(api, site, storage):
     outside.mkdir()
     (outside / "private").write_text("private")
     api.failure(f"ln -s {outside} link", artifacts=["link/private"])
-    api.run(f"ln -s {outside} link; ln -s {outside}/private file", artifacts=["**"])
+    api.run(f"ln -s {outside} link; ln -s {outside}/private file", artifacts=["**"], allow=["literal_value"])
+    api.run(f"ln -s {outside} link; ln -s {outside}/private file")
     assert not storage.copies(b"private")
     api.failure("true", uploads=api.post("/files/uploads", manifest("l 0 a", str(outside), "f 0 a/new"))["id"])
     (site.path / "to").mkdir()

@@ -133,6 +133,9 @@ def test_the_files_of_a_task_with_secrets_do_not_leave_the_worker(site: Installa
     task = api.run("echo $KEY >config", secrets=["KEY"])
     assert stored(api, task) == [] and not storage.copies(b"hunter2\n")
     assert_kept(api, task, {"config": "hunter2\n"})
+    running = api.submit("echo; sleep 600", secrets=["KEY"])
+    api.post(attempt_path(api, running), manifest("f 0 config"), 409)
+    api.post(f"/tasks/{running}/cancel")
 
 
 def test_a_task_does_not_wait_for_the_storage(site: Installation, storage: Directory) -> None:

@@ -377,3 +377,9 @@ def test_artifacts_are_downloaded_and_never_rendered(new_cluster, page, tmp_path
         saved.unlink()
     assert not page.all("main img")
     page.check_accessibility()
+
+
+def test_undeclared_files_are_offered(cluster, page):
+    task = cluster.submit("touch model.pt")
+    page.open(cluster, f"#/tasks/{task}")
+    page.find(card("Undeclared files"), "model.pt")
