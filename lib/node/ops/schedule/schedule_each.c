@@ -168,12 +168,18 @@ int schedule_each_behind(const struct dtss_node *n, const struct node_schedule *
 	return rc == DTSS_E_NOMEM ? rc : 0;
 }
 
+/* Returns 1 if the time that is under way is that of a backfill whose tasks take turns. See slot_by_hand(). */
+static int each_is_backfill(const struct node_schedule *one)
+{
+	return one->each_in_order_ns == one->slots.each_ns && one->slots.each_ns % CRON_SECOND_NS == 0;
+}
+
 /* After a backfill, a worker's newest task may have been cancelled while older ones are still unfinished. */
 static int each_refresh(struct dtss_node *n, struct node_schedule *one)
 {
 	int rc;
 
-	if (!one->each_has_backlog || one->slots.each_after[0] != '\0' || one->each_in_order_ns == one->slots.each_ns)
+	if (!one->each_has_backlog || one->slots.each_after[0] != '\0' || each_is_backfill(one))
 		return 0;
 	one->each_has_backlog = 0;
 	rc = schedule_each_load(n, one);
@@ -206,14 +212,14 @@ int schedule_each(struct dtss_node *n, struct dtss_time now, struct node_schedul
 	number = each_hash(slots->each_after);
 	if (each_live(n, one, number, &live) != 0)
 		return DTSS_E_NOMEM;
-	if (one->each_in_order_ns == slots->each_ns) {
-		const int is_backfill = slots->each_ns % CRON_SECOND_NS == 0; /* See slot_by_hand(). */
-
-		run.in_order = is_backfill || live != 0;
-		run.backlog = is_backfill ? BACKLOG_BACKFILL : BACKLOG_NONE;
+	if (each_is_backfill(one)) {
+		run.in_order = 1;
+		run.backlog = BACKLOG_BACKFILL;
 	} else if (live != 0 && one->plan.def.overlap == DTSS_OVERLAP_SKIP &&
 		   one->each[each_at(one, number)].backlog != BACKLOG_NONE) {
 		schedule_run_delay(&run, one->each[each_at(one, number)].backlog);
+	} else if (live != 0 && one->each_in_order_ns == slots->each_ns) { /* It is a manual run. */
+		run.in_order = 1;
 	}
 	if (run.in_order) {
 		one->each_has_backlog = 1;

@@ -127,7 +127,7 @@ START_TEST(a_schedule_can_be_looked_at_changed_and_run_by_hand)
 	ck_assert_ptr_nonnull(strstr(run.out, "\"id\":4,"));
 	expect("dtss schedule edit --timeout 5m echo && dtss schedule show echo | grep timeout_ms;"
 	       "dtss schedule edit --timeout 0 echo && dtss schedule show echo | grep timeout_ms",
-	       "echo\ntimeout_ms        300000\necho\n");
+	       "echo\ntimeout_ms        300000\necho\ntimeout_ms        0\n");
 	expect("dtss schedule rm echo && dtss schedule ls", "");
 }
 END_TEST

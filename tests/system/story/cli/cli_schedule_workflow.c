@@ -146,7 +146,7 @@ START_TEST(a_backfill_on_each_worker_runs_every_day_in_order)
 }
 END_TEST
 
-START_TEST(a_manual_workflow_is_queued_and_a_manual_command_warns_of_overlap)
+START_TEST(manual_runs_wait_unless_they_may_overlap)
 {
 	expect("echo 'tasks: {a: {run: \"true\", tags: [absent]}}' >w.yaml; dtss schedule add " NEVER " -f w.yaml; "
 	       "dtss schedule add one " NEVER " --tag absent -- true; "
@@ -156,8 +156,8 @@ START_TEST(a_manual_workflow_is_queued_and_a_manual_command_warns_of_overlap)
 	ck_assert_ptr_null(strstr(run.err, "overlap"));
 	expect("dtss schedule fire w one", "w@5\n6\n");
 	ck_assert_ptr_nonnull(strstr(run.err, "run w@5 is queued until the schedule's earlier runs have finished"));
-	ck_assert_ptr_nonnull(strstr(run.err, "schedule one has an unfinished earlier run (task 2)"));
-	expect("dtss ls --columns state | xargs", "ready ready ready ready blocked ready\n");
+	ck_assert_ptr_nonnull(strstr(run.err, "task 6 waits until the schedule's earlier runs have finished"));
+	expect("dtss ls --columns state | xargs", "ready ready ready ready blocked blocked\n");
 }
 END_TEST
 
@@ -245,7 +245,7 @@ Suite *suite_story_cli_schedule_workflow(void)
 	tcase_add_test(tcase, a_backfill_runs_the_failure_handler_and_the_final_task_of_each_day);
 	tcase_add_test(tcase, a_backfill_refuses_a_run_that_it_cannot_see);
 	tcase_add_test(tcase, a_backfill_on_each_worker_runs_every_day_in_order);
-	tcase_add_test(tcase, a_manual_workflow_is_queued_and_a_manual_command_warns_of_overlap);
+	tcase_add_test(tcase, manual_runs_wait_unless_they_may_overlap);
 	tcase_add_test(tcase, what_cannot_apply_to_a_workflow_is_rejected);
 	tcase_add_test(tcase, a_thousand_tasks_fit_and_survive_a_crash);
 	tcase_add_test(tcase, a_workflow_is_scheduled_over_http);

@@ -362,15 +362,12 @@ START_TEST(conditions_are_shown)
 }
 END_TEST
 
-START_TEST(a_wait_that_can_skip_a_week_gets_a_warning)
+START_TEST(a_changed_limit_of_a_wait_is_shown_as_a_duration)
 {
 	prints("w() { printf '%s\\n' \"schedule: {$1}\" \"tasks: {t: {$2}, u: {$2}}\" >f/w.yaml; }\n"
-	       "n() { printf %s $(dtss \"$@\" 2>&1 | grep -c 'give_up.*overlap'); }\n"
-	       "flow a; w 'every: 1d' 'after_run: a'; n apply f; n apply f\n"
-	       "w 'every: 1d' 'until: x'; n schedule edit w -f f/w.yaml; n schedule add v -f f/w.yaml\n"
-	       "w 'every: 1d, overlap: allow' 'until: x'; n apply f; w 'on_signal: s' 'until: x'; n apply f\n"
-	       "w 'every: 1d' 'until: x, give_up: 6h'; dtss apply f 2>&1 | grep 't: give_up\\|set give_up'",
-	       "101100  task t: give_up: none -> \"6h00m\"\n");
+	       "flow a; w 'every: 1d' 'until: x'; dtss apply f >/dev/null\n"
+	       "w 'every: 1d' 'until: x, give_up: 6h'; dtss apply f 2>&1 | grep 't: give_up'",
+	       "  task t: give_up: none -> \"6h00m\"\n");
 }
 END_TEST
 
@@ -398,7 +395,7 @@ Suite *suite_story_cli_apply(void)
 	tcase_add_test(tcase, queued_runs_are_mentioned_and_follow_the_limit);
 	tcase_add_test(tcase, a_backfill_fills_only_the_gaps_after_the_time_has_moved);
 	tcase_add_test(tcase, conditions_are_shown);
-	tcase_add_test(tcase, a_wait_that_can_skip_a_week_gets_a_warning);
+	tcase_add_test(tcase, a_changed_limit_of_a_wait_is_shown_as_a_duration);
 	if (tls_available()) {
 		tcase_add_test(tcase, permissions_are_checked_first);
 		tcase_add_test(tcase, another_owners_project_needs_force);

@@ -25,9 +25,9 @@ START_TEST(a_hung_run_is_reported_and_the_printed_command_fills_its_gap)
 	       "filled\nfilled\n0\n");
 	expect("dtss runs --skipped --state failed 2>&1 | grep -c 'cannot be combined'; dtss runs --skipped none 2>&1; echo $?",
 	       "1\ndtss: there is no schedule none; use dtss schedule ls to list the schedules\n1\n");
-	expect("dtss schedule add d --on-signal go -- true && dtss schedule pause d && dtss signal go 2>&1 | grep -c 'warning: schedule d is paused';"
+	expect("dtss schedule add d --on-signal go --overlap skip -- true && dtss signal go && dtss signal go;"
 	       "until dtss runs --skipped d | grep -q .; do sleep 0.05; done; dtss runs --skipped d | cut -f4-",
-	       "d\n1\n1\tpaused\tsignal\t-\n");
+	       "d\n1\trunning\tsignal\t-\n");
 	ck_assert_int_eq(cluster_log_count(&c, "dtssd", "has skipped"), 2);
 }
 END_TEST

@@ -370,6 +370,12 @@ static int backfill(void)
 		       (rig_now(&callers.rig).wall_ns / 1000000000 - 7200) * 1000000000);
 }
 
+static int forced_backfill(void)
+{
+	return operate(&caller, DTSS_SCHEDULE_FIRE_FORCED, "s",
+		       (rig_now(&callers.rig).wall_ns / 1000000000 - 7200) * 1000000000);
+}
+
 static int own_signal(void)
 {
 	return operate(&caller, DTSS_SCHEDULE_SIGNAL, "go", 0);
@@ -445,6 +451,8 @@ static const struct way {
 	{ S(FIRE),                  hourly_workflow,         fire,            "YDDCDN" },
 	{ S(FIRE),                  hourly_task,             backfill,        "YDDCDN" },
 	{ S(FIRE),                  hourly_workflow,         backfill,        "YDDCDN" },
+	{ S(FIRE_FORCED),           hourly_task,             forced_backfill, "YDDCDN" },
+	{ S(FIRE_FORCED),           hourly_workflow,         forced_backfill, "YDDCDN" },
 	{ S(SIGNAL),                on_signal,               own_signal,      "YDDSD-" },
 	{ S(SIGNAL),                on_signal,               broadcast,       "YSSSSY" },
 	{ S(FILE),                  on_file,                 file,            "YDDCDY" },

@@ -308,8 +308,12 @@ START_TEST(a_signal_runs_each_schedule_that_has_it_once)
 	ck_assert_uint_eq(slots.answer.u.schedules.count, 2);
 	slots_put("d", NULL, (struct dtss_schedule){ .signal = "go" }); /* too late */
 	slots_pass(1);
-	ck_assert_uint_eq(slots_get("a")->skips, 1);
+	ck_assert_uint_eq(slots_get("a")->runs, 1);
 	ck_assert_uint_eq(slots_get("b")->runs, 2);
+	slots_ask(&(struct dtss_schedule_request){ .what = DTSS_SCHEDULE_RESUME, .name = "a" }, 0);
+	slots_pass(1);
+	ck_assert_uint_eq(slots_get("a")->runs, 2);
+	ck_assert_uint_eq(slots_get("a")->skips, 0);
 	ck_assert_uint_eq(slots_get("d")->runs, 0);
 }
 END_TEST
