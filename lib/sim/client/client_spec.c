@@ -5,6 +5,7 @@
 #include "sim/sim.h"
 
 /* The specification of a job, made anew wherever it is needed, always the same. */
+#define SPEC_HOST "w0" /* This worker can run every task. */
 #define SPEC_BYTES_MAX 2048
 
 uint64_t client_spec_hash(const void *data, size_t len)
@@ -185,6 +186,11 @@ void client_spec(const struct sim_job *job, enum client_variant variant, struct 
 	spec->user = job->news && job->number % 2 ? "u" : NULL;
 	spec_retry(job, m);
 	spec_requirements(job, m);
+	if (job->command && job->number % 2 == 1) {
+		spec->here = "/home";
+		spec->affinity = DTSS_AFFINITY_HOST;
+		spec->affinity_host = SPEC_HOST;
+	}
 	if (job->fair)
 		spec_fair(job, spec);
 	spec_labels(job, variant, m);
@@ -239,6 +245,29 @@ void client_spec_note(struct sim *s, struct sim_job *job, enum client_variant va
 		job->hash[variant] = spec_encoded_hash(s, &made->spec);
 }
 
+/* S21: only a command that asked for its host, and chose no other worker, may be bound to it. This undoes that binding. */
+static void spec_unbind(struct sim *s, const struct sim_job *job, const struct dtss_task_spec *made,
+			struct dtss_task_spec *stored)
+{
+	const int is_required = stored->tag_count == 1 && strcmp(stored->tags[0], DTSS_TAG_ON SPEC_HOST) == 0;
+	const int is_preferred = stored->prefer_tag_count == 1 &&
+				 strcmp(stored->prefer_tags[0], DTSS_TAG_ON SPEC_HOST) == 0;
+	const int may_be_bound =
+		made->affinity == DTSS_AFFINITY_HOST && made->image == NULL &&
+		made->tag_count + made->prefer_tag_count + made->avoid_tag_count + made->resource_count == 0;
+
+	if (stored->affinity != DTSS_AFFINITY_DEFAULT || ((is_required || is_preferred) && !may_be_bound))
+		sim_violate(s, "S21", "a task is bound to a host for which it did not ask", job->number, 0);
+	if (is_required && is_preferred != (made->notify_run != NULL))
+		sim_violate(s, "S21", "a notification would not follow its task's host", job->number, 0);
+	if (is_required)
+		stored->tag_count = 0;
+	if (is_preferred)
+		stored->prefer_tag_count = 0;
+	stored->affinity = made->affinity;
+	stored->affinity_host = made->affinity_host;
+}
+
 uint64_t client_spec_asked(struct sim *s, const struct dtss_task_spec *spec, int retry)
 {
 	const struct sim_job *job = spec->name[0] == 'j' ? client_job(s, (uint32_t)atoi(spec->name + 1)) : NULL;
@@ -279,6 +308,7 @@ uint64_t client_spec_asked(struct sim *s, const struct dtss_task_spec *spec, int
 	for (size_t i = 0; i < spec->tag_count; i++) /* S21 checks the tag that the scheduler adds. */
 		if (strcmp(spec->tags[i], DTSS_TAG_FILES) != 0)
 			tags[asked.tag_count++] = spec->tags[i];
+	spec_unbind(s, job, &made.spec, &asked);
 	asked.after = made.after;
 	if (job->delay_ms) { /* S18 checks the start time that it has become. */
 		asked.not_before_ns = 0;
