@@ -116,19 +116,34 @@ def a_signal_waits_until_its_schedule_is_resumed() -> None:
 def a_backfill_refuses_a_time_whose_run_was_removed() -> None:
     server = Scheduler()
     server.agent("w")
-    cleanup.write("w.yaml", "tasks: {a: 'true'}\n")
-    for name, work in ("command", ("--", "true")), ("flow", ("-f", "w.yaml")):
-        server.dtss("schedule", "add", name, *NEVER, "--overlap", "allow", *work)
-        backfill(server, name, 1, 4)
-        tasks = server.call(f"/tasks?label=schedule={name}")["tasks"]
-        server.dtss("wait", *(task["id"] for task in tasks))
-        server.dtss("rm", tasks[1]["id"] if name == "command" else tasks[1]["labels"]["group"])
-        has(backfill(server, name, 1, 6, status=1), "refused 1 ", "2020-01-02", "--force")
-        same(slots(server, name), ["01", "03", "04", "05"])
-        status, error = server.probe(f"/schedules/{name}/fire?slot=2020-01-02T00:00:00Z", {})
-        same((status, error["reason"]), (409, "history_unknown"))
-        backfill(server, name, 1, 6, "--force")
-        same(slots(server, name), ["01", "02", "03", "04", "05"])
+    server.dtss("schedule", "add", "s", *NEVER, "--", "true")
+    tasks = backfill(server, "s", 1, 4).split()[1::2]
+    server.dtss("wait", *tasks)
+    server.dtss("rm", tasks[1])
+    has(backfill(server, "s", 1, 6, status=1), "refused 1 ", "2020-01-02", "--force")
+    same(slots(server, "s"), ["01", "03", "04", "05"])
+    status, error = server.probe("/schedules/s/fire?slot=2020-01-02T00:00:00Z", {})
+    same((status, error["reason"]), (409, "history_unknown"))
+    backfill(server, "s", 1, 6, "--force")
+    same(slots(server, "s"), ["01", "02", "03", "04", "05"])
+
+
+def an_old_failure_does_not_hide_the_runs_that_retention_has_removed() -> None:
+    server = Scheduler(config="keep = succeeded 1s\nrun_age_ms = 1\n")
+    server.agent("w")
+    cleanup.write("w.yaml", "tasks: {a: 'test $DTSS_SLOT != 2020-01-01T00:00:00Z'}\n")
+    server.dtss("schedule", "add", "s", *NEVER, "-f", "w.yaml")
+    backfill(server, "s", 1, 3)
+
+    def has_only_the_failure() -> bool:
+        server.kill()  # A new leader looks for old records at once.
+        server.start()
+        return [line.split("\t")[0] for line in server.dtss("runs", "s").splitlines()] == ["s@1"]
+
+    until(lambda: slots(server, "s") == ["01"], "retention removes the task that has succeeded")
+    until(has_only_the_failure, "retention removes its record")
+    has(backfill(server, "s", 1, 3, status=1), "refused 1 ", "2020-01-02", "--force")
+    same(server.call("/schedules/s")["runs"], 2)
 
 
 def a_backfill_runs_the_times_that_are_known_to_have_had_no_run() -> None:
