@@ -94,6 +94,14 @@ static int submitted_on_this_machine(const struct dtss_task_spec *spec)
 	return found || spec->here_env == place_machine() || packed_host_has_machine(spec->here_host, place_machine());
 }
 
+int place_is_bound_to_submitter(const struct dtss_task_spec *spec)
+{
+	char tag[sizeof DTSS_TAG_ON + DTSS_NAME_LEN_MAX] = DTSS_TAG_ON;
+
+	return spec->tag_count == 1 && gethostname(tag + strlen(DTSS_TAG_ON), DTSS_NAME_LEN_MAX) == 0 &&
+	       strcmp(spec->tags[0], tag) == 0 && submitted_on_this_machine(spec);
+}
+
 /* With --no-env, here_env is the fingerprint that here_host has too. */
 int place_wants_env(const struct dtss_task_spec *spec)
 {

@@ -26,6 +26,9 @@ uint64_t place_machine(void);
 /* Returns 1 if the submitter has saved its environment for the task, and has not said that any worker will do. */
 int place_wants_env(const struct dtss_task_spec *spec);
 
+/* Returns 1 if the task was submitted on this machine, and its only tag binds it to this host. */
+int place_is_bound_to_submitter(const struct dtss_task_spec *spec);
+
 /* How an agent treats the submitter's directory. */
 enum place_use {
 	PLACE_MISSING,   /* This worker does not have it. */

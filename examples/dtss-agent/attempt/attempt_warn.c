@@ -30,6 +30,8 @@ static int expects_other_worker(const struct dtss_task_spec *spec)
 	for (size_t i = 0; i < spec->tag_count; i++)
 		found |= strncmp(spec->tags[i], DTSS_TAG_RELEASE, strlen(DTSS_TAG_RELEASE)) != 0 ||
 			 strncmp(spec->tags[i], DTSS_TAG_ON, strlen(DTSS_TAG_ON)) == 0;
+	if (found && place_is_bound_to_submitter(spec))
+		found = 0; /* That is the default, not a choice. */
 	for (size_t i = 0; i < spec->env_count; i++)
 		found |= strncmp(spec->env[i].name, "DTSS_", strlen("DTSS_")) != 0;
 	return found || spec->user || spec->artifact_count > 0 || (spec->uploads && spec->uploads[0]);

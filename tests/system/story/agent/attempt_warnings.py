@@ -65,7 +65,7 @@ def commands():
     gone.mkdir()
     held = [int(s.site.spawn("dtss", "--url", s.url, "submit", "--hold", *options, "--", "true", cwd=gone,
                              env={"XDG_STATE_HOME": str(Path.cwd())}).finish()[0])
-            for options in (["--prefer-tag", "any"], ["--no-env"], ["--on", "w"], ["--anywhere"])]
+            for options in ([], ["--no-env"], ["--on", "w"], ["--anywhere"])]
     gone.rmdir()
     s.dtss("release", *held)
     same([list(s.warnings(task)) for task in held], [["other_environment"], [], [], []])

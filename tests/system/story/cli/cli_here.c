@@ -116,7 +116,7 @@ START_TEST(a_temporary_directory_is_created_only_when_it_is_needed)
 	cluster_open_for(&c, CLUSTER_NOBODY);
 	(void)cluster_agent(&c, CLUSTER_NOBODY, "other", NULL);
 	cluster_agent_online(&c, "other");
-	cli_shell(&c, &run, "mkdir -m 700 mine; cd mine; dtss run -- sh -c 'stat -c %a .; false'");
+	cli_shell(&c, &run, "mkdir -m 700 mine; cd mine; dtss run -- sh -c 'stat -c %a $(pwd); false'");
 	ck_assert_str_eq(run.out, "700\n");
 	ck_assert_ptr_nonnull(
 		strstr(run.err, "ran in a temporary directory: no permission to enter the submitter's directory"));
