@@ -11,14 +11,14 @@
 /* The response to JSON lines has an outcome on each line. */
 static int is_rejection(const struct call *call)
 {
-	json_t *error = call->json ? json_incref(call->json) : NULL;
+	json_t *response = call->json ? json_incref(call->json) : NULL;
 	int found;
 
-	if (!error && call->text)
-		error = json_loads(call->text, JSON_DISABLE_EOF_CHECK, NULL);
-	found = dtss_reason_parse(task_text(error, "reason")) == DTSS_REASON_UNKNOWN_FIELD &&
-		strstr(task_text(error, "field"), MEMBER);
-	json_decref(error);
+	if (!response && call->text)
+		response = json_loads(call->text, JSON_DISABLE_EOF_CHECK, NULL);
+	found = dtss_reason_parse(task_text(response, "reason")) == DTSS_REASON_UNKNOWN_FIELD &&
+		strstr(task_text(response, "field"), MEMBER);
+	json_decref(response);
 	return found;
 }
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""The last release ran workflows and --lines with plain /bin/sh. The same files must work during and after an upgrade."""
+"""The last release ran workflows and --lines with plain /bin/sh. The same files survive an upgrade."""
 from __future__ import annotations
 
 import pathlib

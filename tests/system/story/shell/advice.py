@@ -74,7 +74,7 @@ def a_killed_service_warns():
 def recommended_commands_work():
     Path("files").mkdir()
     server = connect("--files", Path("files").resolve())
-    err(err("dtss run 'tar cf - missing | gzip >b.tgz'", 127).split("you probably meant: ")[1].splitlines()[0], 2)
+    err(re.search("you probably meant: (.*')", err("dtss run 'tar cf - missing | gzip >b.tgz'", 125))[1], 2)
     for words in ("A=1 B='/x y'", "-- A=1 B='/x y'"):
         advice = err(f"dtss run {words} printenv A B", 125).split("you probably meant: ")[1].splitlines()[0]
         same(cleanup.shell(advice, "1\n/x y\n").stderr, "")

@@ -62,7 +62,7 @@ def each_way_to_submit_checks() -> None:
     write_flow({"backup": BACKUP})
     cleanup.write("lines", BACKUP + "\n")
     for command in ("dtss submit --wait -f flow.json", "dtss submit --wait --lines lines", "dtss rehearse -f flow.json",
-                    "dtss schedule add nightly --every 1d -f flow.json && dtss schedule fire nightly; dtss wait nightly"):
+                    "dtss schedule add daily --every 1d -f flow.json && dtss schedule fire daily; dtss wait daily"):
         cleanup.shell(f"! {{ {command}; }} && rm dump.gz && test ! -e rotated")
     has(cleanup.shell("dtss show 1").stdout, "| gzip >dump.gz; touch rotated")
     server.wait_state(server.submit(argv=["sh", "-c", BACKUP], cwd=os.getcwd(), checked_shell=True), "failed")

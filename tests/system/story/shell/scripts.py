@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""Scripts for the default shell, with their results. "many" overfills a pipe, and "piper" then reports EPIPE with status 1."""
+"""Scripts for the default shell. "many" overfills a pipe; "piper" does too, and reports EPIPE with status 1."""
 
 from __future__ import annotations
 
