@@ -64,7 +64,8 @@ def a_dependent_runs_after_all_indices_were_removed():
 def reading_an_incomplete_array_warns():
     s = start_with_removed_index()
     for command in ["logs", "--array", 1], ["logs", "--group", "g"], ["logs", "-f", 1], ["artifacts", 1]:
-        has(s.spawn(*command).finish()[1], "warning: the output is incomplete, because 1 of the 3 indices of array 1")
+        has(s.spawn(*command).finish(1 if command[0] == "logs" else 0)[1],
+            "warning: the output is incomplete, because 1 of the 3 indices of array 1")
     for dependent, index in (["--after", 1], ""), (["--array", "1", "--after", "each:1"], "[1]"):
         task = s.dtss("submit", "--wait", *dependent, "true").strip()
         has(s.dtss("show", task + index), "may lack results or artifacts of array 1,")
