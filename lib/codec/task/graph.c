@@ -331,9 +331,11 @@ static uint64_t graph_condition(const struct dtss_task_spec *task)
 {
 	uint64_t key = graph_hash(0, spec_has_text(task->run_if) ? task->run_if : task->run_unless);
 
-	for (size_t i = 0; task->env != NULL && i < task->env_count && i < DTSS_ENV_MAX; i++)
+	if (task->env_count > DTSS_ENV_MAX || task->tag_count > DTSS_TASK_TAGS_MAX)
+		return key; /* The task will be rejected, and its arrays need not be that long. */
+	for (size_t i = 0; task->env != NULL && i < task->env_count; i++)
 		key += graph_hash(1, task->env[i].value);
-	for (size_t i = 0; task->tags != NULL && i < task->tag_count && i < DTSS_TASK_TAGS_MAX; i++)
+	for (size_t i = 0; task->tags != NULL && i < task->tag_count; i++)
 		key += graph_hash(2, task->tags[i]);
 	return key + graph_hash(3, task->cwd) + graph_hash(4, task->image);
 }
