@@ -45,8 +45,9 @@ def start_with_removed_index():
 
 def the_rest_of_an_array_is_read_after_a_removal():
     s = start_with_removed_index()
-    same(s.dtss("run", "--after", 1, "--", "sh", "-c", 'cat "$DTSS_RESULTS"/1/*'), "0\n2\n")
-    s.dtss("submit", "--wait", "--array", "0-2", "--after", "each:1", "true")
+    allow = "--allow", "doubtful_dependency"
+    same(s.dtss("run", *allow, "--after", 1, "--", "sh", "-c", 'cat "$DTSS_RESULTS"/1/*'), "0\n2\n")
+    s.dtss("submit", *allow, "--wait", "--array", "0-2", "--after", "each:1", "true")
     for selection in ["--array", 1], ["--group", "g"], ["-f", 1]:
         same(sorted(line[-1] for line in s.spawn("logs", *selection).finish(1)[0].splitlines()), ["0", "2"])
     for operand in 1, "g":

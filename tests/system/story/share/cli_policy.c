@@ -54,7 +54,7 @@ START_TEST(a_lowered_cap_refuses_a_retry_whose_followers_exceed_it)
 	cluster_agent(&c, CLUSTER_SAME, "one", NULL);
 	expect("dtss submit --hold --group g -- test -e ok;"
 	       "dtss submit --group g --after 1 --priority 9 --array 1-2 -- sh -c 'echo index >>ran';"
-	       "dtss submit --group g --after-group g --priority 9 -- sh -c 'echo final >>ran';"
+	       "dtss submit --group g --after-group any:g --priority 9 -- sh -c 'echo final >>ran';"
 	       "dtss release 1; dtss wait --group g; dtss queue set default --max-priority 0; touch ok; dtss retry 1",
 	       "(the queue's cap), not 9, in task 6, which would run again too");
 	expect("dtss queue set default --max-priority 9; dtss retry 1; dtss wait --group g; xargs <ran",

@@ -81,6 +81,7 @@ static void make_task(size_t at)
 	};
 	spec->after_count = at > 0 ? roll(DEPS + 1) : 0;
 	spec->allow_failure = roll(5) == 0;
+	spec->allow = DTSS_WARNING_BIT(DTSS_WARNING_NEVER_RUNS); /* Random branches may exclude each other. */
 	for (size_t i = 0; i < spec->after_count; i++) {
 		t->after[i].task.v = DTSS_TASK_SIBLING + roll(at);
 		t->when[i] = spec->after_count == 1 && roll(3) == 0 ? DTSS_AFTER_ELSE : whens[roll(sizeof whens)];
