@@ -41,6 +41,8 @@ class Sequence:
             if workflow.awaited:
                 workflow.repair_stale()
             workflow.rerun(failed=True, latest=True)
+            if workflow.lacks_items():
+                workflow.rerun(dict.fromkeys(workflow.keys, INDICES), latest=True)
             assert workflow.model.has_succeeded(), "the run has failed, although nothing is broken"
 
 
@@ -325,6 +327,11 @@ class Workflow:
 
     def rerun_all(self):
         self.rerun(dict.fromkeys(self.keys, INDICES), latest=self.random.random() < .5)
+
+    def lacks_items(self) -> bool:
+        """Return whether the source of a for_each task was marked. It has no result then, until it runs again."""
+        records = self.model.records
+        return any(records[key].is_marked for task in self.model.tasks.values() for key in task.inputs("items"))
 
     def is_behind(self) -> bool:
         """Return whether a repair of this run includes the awaited one."""
