@@ -12,7 +12,7 @@ static const char *const scenarios[] = {
 	"a_manual_run_waits_for_the_running_one",
 	"a_signal_waits_until_its_schedule_is_resumed",
 	"a_backfill_refuses_a_time_whose_run_was_removed",
-	"an_old_failure_does_not_hide_the_runs_that_retention_has_removed",
+	"a_workflow_refuses_a_removed_time_although_an_older_run_is_stored",
 	"a_backfill_runs_the_times_that_are_known_to_have_had_no_run",
 	"an_apply_does_not_lose_an_earlier_set",
 	"an_import_never_keeps_both_versions_of_a_job",

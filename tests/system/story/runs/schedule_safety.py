@@ -128,22 +128,19 @@ def a_backfill_refuses_a_time_whose_run_was_removed() -> None:
     same(slots(server, "s"), ["01", "02", "03", "04", "05"])
 
 
-def an_old_failure_does_not_hide_the_runs_that_retention_has_removed() -> None:
-    server = Scheduler(config="keep = succeeded 1s\nrun_age_ms = 1\n")
+def a_workflow_refuses_a_removed_time_although_an_older_run_is_stored() -> None:
+    """Only retention removes the record of a run, so the removed run is from when the schedule had a command."""
+    server = Scheduler()
     server.agent("w")
-    cleanup.write("w.yaml", "tasks: {a: 'test $DTSS_SLOT != 2020-01-01T00:00:00Z'}\n")
-    server.dtss("schedule", "add", "s", *NEVER, "-f", "w.yaml")
-    backfill(server, "s", 1, 3)
-
-    def has_only_the_failure() -> bool:
-        server.kill()  # A new leader looks for old records at once.
-        server.start()
-        return [line.split("\t")[0] for line in server.dtss("runs", "s").splitlines()] == ["s@1"]
-
-    until(lambda: slots(server, "s") == ["01"], "retention removes the task that has succeeded")
-    until(has_only_the_failure, "retention removes its record")
-    has(backfill(server, "s", 1, 3, status=1), "refused 1 ", "2020-01-02", "--force")
-    same(server.call("/schedules/s")["runs"], 2)
+    server.dtss("schedule", "add", "s", *NEVER, "--", "true")
+    task = backfill(server, "s", 2, 3).split()[1]
+    server.dtss("wait", task)
+    server.dtss("rm", task)
+    cleanup.write("w.yaml", "tasks: {a: 'false'}\n")
+    server.dtss("schedule", "edit", "s", "-f", "w.yaml")
+    backfill(server, "s", 1, 2)
+    has(backfill(server, "s", 1, 4, status=1), "refused 1 ", "2020-01-02", "--force")
+    same(slots(server, "s"), ["01", "03"])
 
 
 def a_backfill_runs_the_times_that_are_known_to_have_had_no_run() -> None:
