@@ -6,7 +6,7 @@
 #include "support/page.h"
 #include "support/page_walk.h"
 
-#define TABLE_ROWS_MAX 96
+#define TABLE_ROWS_MAX 128
 
 /* One table, as it stands in the bytes. */
 struct walk {

@@ -6,7 +6,7 @@ import signal
 import subprocess
 
 from engine import IMAGE
-from harness import BUILD, WAIT_S, until
+from harness import BUILD, WAIT_S, MovingClock, until
 from tasks import attempts_when, only_container, run_script, start_task, start_waiting_task, wait_output, wait_removed
 
 
@@ -28,6 +28,17 @@ def test_a_task_lasts_until_its_background_processes_have_ended(cluster):
     task = start_task(cluster, "tail -f /dev/null &")
     until(lambda: "waiting for background processes: tail" in cluster.dtss("why", task), "why names the process")
     cluster.dtss("cancel", task)
+
+
+def test_the_wait_for_background_processes_ends_after_an_hour(new_cluster, engine):
+    cluster = new_cluster(settings="lease_ms = 36000000\nheartbeat_ms = 200\n")
+    clock = MovingClock(cluster.dir / "clock")
+    cluster.start_agent("a", "--container-engine", engine.url, env={**clock.env, "FAKETIME_DONT_FAKE_MONOTONIC": "0"})
+    task = start_task(cluster, "tail -f /dev/null &", retry={"attempts_max": 3})
+    until(lambda: "waiting for background processes: tail" in cluster.dtss("why", task), "the task waits")
+    clock.set(61 / 1440)
+    assert len(attempts_when(cluster, task, "failed")) == 1
+    assert "killed tail after an hour" in cluster.dtss("why", task)
 
 
 def test_the_background_processes_of_a_slurm_job_get_a_moment_and_are_then_counted(cluster):
