@@ -23,15 +23,25 @@ static int differs_beyond_defaults(struct dtss_task_spec asked, const struct dts
 		asked.tags = stored->tags;
 		asked.tag_count = stored->tag_count;
 	}
-	if (asked.here && !asked.cwd &&
-	    asked.tag_count + asked.prefer_tag_count == 0) { /* It may have had an affinity. */
-		asked.cwd = stored->cwd;
-		asked.tags = stored->tags;
-		asked.tag_count = stored->tag_count;
-		asked.prefer_tags = stored->prefer_tags;
-		asked.prefer_tag_count = stored->prefer_tag_count;
-	}
 	return dtss_spec_diff(&asked, stored, DTSS_DIFF_KEY, ret, 1) > 0;
+}
+
+static int is_one_host(const char *const *tags, size_t count)
+{
+	return count == 1 && strncmp(tags[0], DTSS_TAG_ON, strlen(DTSS_TAG_ON)) == 0;
+}
+
+/* Removes what an affinity may have added to the stored task, if the submitted one says nothing about its place. */
+static void drop_affinity(const struct dtss_task_spec *asked, struct dtss_task_spec *stored)
+{
+	if (!stored->here || asked->cwd || asked->tag_count + asked->prefer_tag_count > 0)
+		return;
+	if (is_one_host(stored->tags, stored->tag_count))
+		stored->tag_count = 0;
+	if (is_one_host(stored->prefer_tags, stored->prefer_tag_count))
+		stored->prefer_tag_count = 0;
+	if (stored->cwd && strcmp(stored->cwd, stored->here) == 0)
+		stored->cwd = NULL;
 }
 
 /*
@@ -51,6 +61,7 @@ static void compare(struct dtss_task_spec asked, const struct dtss_task_view *vi
 	if (asked.delay_ms) /* The client wrote it as not_before. */
 		asked.not_before_ns = view->created_ns + (int64_t)asked.delay_ms * 1000000;
 	asked.delay_ms = 0;
+	drop_affinity(&asked, &stored);
 	asked.owner = stored.owner; /* The node sets it. */
 	if (view->retry_of.v)
 		asked.flags = stored.flags;
