@@ -33,7 +33,8 @@ int task_take_command(struct cli *cli, char **words, int count)
 
 int task_complete(struct cli *cli, char **ret_body)
 {
-	if (needs_note(cli->task) != 0 || (!cli->dry_run && needs_refuse(cli) != 0))
+	needs_note(cli->task);
+	if (needs_check_memory(cli->task) != 0 || (!cli->dry_run && needs_refuse(cli) != 0))
 		return -1;
 	if (cli->operand_count > 0 &&
 	    (task_take_command(cli, cli->operands, cli->operand_count) != 0 || each_complete(cli->task) != 0))

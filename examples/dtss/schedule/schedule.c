@@ -108,12 +108,14 @@ int schedule_warn(const struct cli *cli, const json_t *schedule, int is_stored)
 		warn_accepted();
 	for (size_t i = 0; i < json_schedule_task_count(schedule); i++)
 		checks |= json_is_true(json_object_get(json_schedule_task(schedule, i), "strict"));
+	if (!is_stored && needs_check_memory(cli->task) != 0) /* The tasks of a file were checked when it was read. */
+		return -1;
 	/* In a workflow, an earlier task may create the program of a later one. */
 	for (size_t i = 0; !is_stored && sets_programs(cli) && rc == 0 && i < json_schedule_task_count(schedule); i++)
 		rc = mistakes_check_programs(json_schedule_task(schedule, i), json_schedule_task(schedule, i),
 					     !json_object_get(schedule, "tasks"));
 	for (size_t i = 0; checks && rc == 0 && i < json_schedule_task_count(schedule); i++)
-		rc = needs_note(json_schedule_task(schedule, i));
+		needs_note(json_schedule_task(schedule, i));
 	if (checks && rc == 0 && (rc = schedule_warn_unwatched(cli, schedule, 0)) == 0)
 		rc = needs_check(cli);
 	return rc < 0 ? -1 : 0;

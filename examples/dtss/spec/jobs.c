@@ -395,7 +395,9 @@ static int check_task(const json_t *task, long element, int among, struct proble
 	*p = r.problem;
 	if (rc == 0 && (rc = dtss_spec_check(&spec, &found)) != 0)
 		problem_of(p, rc, &found, element);
-	if (rc == 0 && needs_note(task) != 0)
+	if (rc == 0)
+		needs_note(task);
+	if (rc == 0 && needs_check_memory(task) != 0)
 		rc = problem_set(p, DTSS_E_INVALID, "the task is refused for its memory");
 	json_reader_fini(&r);
 	return rc;
@@ -477,7 +479,7 @@ int jobs_read(struct cli *cli, struct jobs *jobs, char *text, size_t len)
 		json_decref(probe);
 	}
 	if (rc == 0 && cli->lines)
-		rc = needs_note(cli->task);
+		rc = needs_check_memory(cli->task);
 	if (rc == 0 && jobs->count == 0) {
 		say("%s: no tasks found in %s", option, path);
 		rc = -1;

@@ -20,7 +20,7 @@
 static json_t *needs; /* objects with the members tags, resources and user of a task, and its containers */
 static int is_strict; /* One of the noted tasks is. */
 
-static int check_memory(const json_t *task)
+int needs_check_memory(const json_t *task)
 {
 	const long long bytes = task_number(json_object_get(task, "resources"), "memory");
 
@@ -47,15 +47,13 @@ static json_t *container_needs(const json_t *task)
 			 strcmp(task_text(task, "network"), "host") == 0 ? "host_network" : NULL, "run");
 }
 
-int needs_note(const json_t *task)
+void needs_note(const json_t *task)
 {
 	json_t *need, *known;
 	size_t i;
 
-	if (check_memory(task) != 0)
-		return -1;
 	if (json_array_size(needs) == NEEDS_MAX || json_lists(task, "allow", dtss_reason_code(DTSS_WARNING_NO_WORKER)))
-		return 0;
+		return;
 	need = json_pack("{s:O*, s:O*, s:O*, s:o*}", "tags", json_object_get(task, "tags"), "resources",
 			 json_object_get(task, "resources"), "user", json_object_get(task, "user"), "containers",
 			 container_needs(task));
@@ -69,7 +67,6 @@ int needs_note(const json_t *task)
 		(void)json_array_append_new(needs, json_deep_copy(need));
 	}
 	json_decref(need);
-	return 0;
 }
 
 /* Returns the rest of a tag that starts with prefix, or NULL. */

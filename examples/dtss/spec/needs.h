@@ -6,8 +6,10 @@
 
 /* Warnings about what tasks require of a worker. Each function returns as warn_request() does. */
 
-/* Remembers the requirements of a task that is about to be submitted, and warns if its memory seems to lack a unit. */
-int needs_note(const json_t *task);
+/* Remembers the requirements of a task that is about to be submitted. */
+void needs_note(const json_t *task);
+/* Refuses a task whose memory seems to lack a unit. Returns as refuse_request() does. */
+int needs_check_memory(const json_t *task);
 /* Warns about the remembered requirements that no known worker meets. Says nothing if no worker is known. */
 int needs_check(const struct cli *cli);
 /* Calls needs_check() if a task is strict. Call it before the submission, which the other tasks need not delay. */

@@ -23,7 +23,7 @@ static int results_text_lists_all(const char *text)
 
 int results_are_all_listed(const struct dtss_task_spec *spec)
 {
-	for (size_t i = 0; spec->argv != NULL && i < spec->argc && i < DTSS_ARGC_MAX; i++)
+	for (size_t i = 0; spec->argv != NULL && spec->argc <= DTSS_ARGC_MAX && i < spec->argc; i++)
 		if (results_text_lists_all(spec->argv[i]))
 			return 1;
 	return results_text_lists_all(spec->run_if) || results_text_lists_all(spec->run_unless);

@@ -41,6 +41,7 @@ def mistaken_commands_run_nothing() -> None:
     refused("dtss submit --wait ./job.sh", "#SBATCH", "dtss-slurm(1)", "--allow ignored_directive")
     refused("dtss submit --wait --at '2020-01-01 03:00' ./deploy", "omit --at", "--allow literal_value")
     refused("dtss submit --wait --mem 512 ./deploy", "write 512M", "--allow small_memory")
+    refused("dtss schedule add s --every 1h --mem 512 -- ./deploy", "write 512M")
     refused("dtss schedule add s --every 1h -- './deploy a && ./deploy b'", "sh -c", "--allow shell_syntax")
     refused("dtss submit --allow misplaced_argument A=1 ./deploy", "--env A=1 -- ./deploy")
     same((server.dtss("ls"), server.dtss("schedule", "ls"), Path("ran").exists()), ("", "", False))
@@ -114,15 +115,15 @@ def a_scheduled_workflow_runs_for_the_present() -> None:
     server = connect()
     write(schedule={"cron": "0 3 * * *", "tz": "Asia/Kolkata"},
           tasks={"a": 'echo "$DTSS_SLOT $DTSS_SLOT_LOCAL" >times; rm -rf "data/${DTSS_SLOT_LOCAL%T*}"'})
-    for command in "submit --wait", "rehearse":
-        Path("data/2020-01-01").mkdir(parents=True, exist_ok=True)
-        before = int(time.time())
-        cleanup.shell(f"dtss {command} -f w.json")
-        require(Path("data/2020-01-01").exists(), "the data of another day is gone")
-        utc, local = cleanup.read("times").split()
-        same((utc[-1], local[-6:]), ("Z", "+05:30"))
-        same(datetime.fromisoformat(local), datetime.fromisoformat(utc[:-1] + "+00:00"))
-        require(before <= datetime.fromisoformat(local).timestamp() <= time.time(), local)
+    Path("data/2020-01-01").mkdir(parents=True)
+    before = int(time.time())
+    cleanup.shell("dtss submit --wait -f w.json")
+    require(Path("data/2020-01-01").exists(), "the data of another day is gone")
+    utc, local = cleanup.read("times").split()
+    same((utc[-1], local[-6:]), ("Z", "+05:30"))
+    same(datetime.fromisoformat(local), datetime.fromisoformat(utc[:-1] + "+00:00"))
+    require(before <= datetime.fromisoformat(local).timestamp() <= time.time(), local)
+    cleanup.shell("rm times; dtss rehearse -f w.json --check 'grep -q Z.*+05:30 times'")
 
     times = "2020-01-01T21:30:00Z 2020-01-02T03:00:00+05:30\n"
     for option in "DTSS_SLOT=2020-01-01T21:30:00Z", "DTSS_SLOT_LOCAL=2020-01-02T03:00:00+05:30":

@@ -106,12 +106,16 @@ def warnings(site: Installation) -> None:
     Path("flow.yml").write_text("tasks:\n  a: {run: 'true', gpus: 3}\n")
     Path("small.yml").write_text("tasks:\n  a: {run: 'true', mem: 512}\n")
     Path("lines").write_text("true\n" * 50)
-    for command, warning in {
+    for command, fix in {
         "submit --mem 4000 -- true": "write 4000M",
         "run --resource memory=64000 -- true": "write 64000M",
         "submit --mem 16 --lines lines": "write 16M",
         "submit -f small.yml": "write 512M",
         "schedule add m --cron '0 0 29 2 *' --mem 100 -- true": "write 100M",
+    }.items():
+        error = site.run(f"! dtss {command}").stderr
+        require(error.count(fix) == 1, f"{command}: {error}")
+    for command, warning in {
         "submit --hold --gpus 4 -- true": "gpu in total, but the task needs 4",
         "submit --in 1h --cpus 4096 -- true": "CPUs in total, but the task needs 4096",
         "submit --array 1-3 --tag sdd -- true": 'lacks the tag "sdd"',

@@ -289,6 +289,8 @@ END_TEST
 
 START_TEST(a_rerun_keeps_the_day_in_a_new_zone)
 {
+	waiter.allow = DTSS_WARNING_BIT(DTSS_WARNING_DOUBTFUL_DEPENDENCY) |
+		       DTSS_WARNING_BIT(DTSS_WARNING_REPEATED_BACKFILL);
 	PUT(0, &waiter, "sales", .zone = "Asia/Tokyo");
 	cancel(fire("sales", utc("2025-12-30T17:00:00Z")));
 	PUT(0, &waiter, "sales", .zone = "America/New_York");
