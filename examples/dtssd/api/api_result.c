@@ -86,7 +86,8 @@ struct look {
 	uint64_t allow;                             /* of the agent's task */
 	int names_results;                          /* 1: its command line or its condition has DTSS_RESULTS. */
 	int is_incomplete;                          /* 1: the agent must fail the attempt if it uses the results. */
-	char loss[320];
+	char loss[320];                             /* why the task must not start */
+	char loss_line[336];                        /* the same as a line for its stderr */
 	struct page page;
 };
 
@@ -377,7 +378,7 @@ static void reply_missing(struct exchange *x, const struct dtss_answer *answer)
 
 /*
  * Handles input that the agent's task cannot get, unless the task allows the code. If the task evidently needs that input, this
- * responds so that it does not start, and returns 1. Agents do not show the response, so the task's stderr gets the reason too.
+ * responds so that it does not start, and returns 1. An agent may cut the response, so the task's stderr gets the reason too.
  */
 static int refuse_missing(struct exchange *x, uint32_t code, const char *why)
 {
@@ -388,9 +389,10 @@ static int refuse_missing(struct exchange *x, uint32_t code, const char *why)
 	look->is_incomplete = 1;
 	if (!look->names_results && !look->has_artifacts)
 		return 0;
-	snprintf(look->loss, sizeof look->loss, "dtss: %s, or use --allow %s if the task does not need them\n", why,
+	snprintf(look->loss, sizeof look->loss, "%s, or use --allow %s if the task does not need them", why,
 		 dtss_reason_code(code));
-	notify(x, look->loss, reply_missing);
+	snprintf(look->loss_line, sizeof look->loss_line, "dtss: %s\n", look->loss);
+	notify(x, look->loss_line, reply_missing);
 	return 1;
 }
 

@@ -68,8 +68,8 @@ def reading_an_incomplete_array_warns():
         has(s.spawn(*command).finish(1 if command[0] == "logs" else 0)[1],
             "warning: the output is incomplete, because 1 of the 3 indices of array 1")
     for dependent, index in (["--after", 1], ""), (["--array", "1", "--after", "each:1"], "[1]"):
-        task = s.dtss("submit", "--wait", *dependent, "true").strip()
-        has(s.dtss("show", task + index), "may lack results or artifacts of array 1,")
+        task = s.spawn("submit", "--wait", *dependent, "true").finish(1)[0].strip()
+        has(s.dtss("logs", "--stderr", task + index), "the results of array 1 are incomplete")
     task = s.dtss("submit", "--wait", "--array", "0", "--after", "each:1", "true").strip()
     same(s.call(f"/tasks/{task}").get("warnings"), None)
 
