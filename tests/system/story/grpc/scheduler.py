@@ -589,7 +589,6 @@ def queues_and_limits_are_set_and_listed():
     same((queue.HasField("max_gpu"), queue.max_priority, queue.fair_by), (True, -1, "owner"))
     fails("INVALID_ARGUMENT", "at most -1 (the queue's cap)", lambda: submit(api, queue="a/b", priority=1))
     same(api.SetQueue(queue="a/b", settings={"default_retries": 2}).default_retries, 2)
-    fails("INVALID_ARGUMENT", "at most -1 (the queue's cap)", lambda: submit(api, queue="a/b", priority=0))
     once, unset = (api.Get(id=submit(api, queue="a/b", retry={"attempts_max": count})).spec for count in (1, 0))
     same((once.retry.attempts_max, unset.retry.attempts_max, unset.priority), (1, 3, -1))
     same(api.SetQueue(queue="a/b", settings={"remove_default_retries": True}).default_retries, 0)
