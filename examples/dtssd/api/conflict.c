@@ -2,6 +2,7 @@
 #include "dtssd/api/conflict.h"
 
 #include <stdio.h>
+#include <string.h>
 #include "common/utf8.h"
 #include "dtssd/api/job.h"
 
