@@ -162,6 +162,7 @@ def test_a_stale_task_is_shown_and_repaired(page, cluster):
     assert not page.all(".notice", "had warnings")
     page.click(".graph-node.tone-warn", "Succeeded · stale")
     page.find(".side-panel .why", "stale because load")
+    page.allow("rerun.*400")
     page.click("button", "Rerun the stale tasks")
     page.click("dialog input[name=latest]")
     page.find("dialog", "1 task will run:\nreport: stale because of load\nWill not run:\nload: left alone")

@@ -108,7 +108,7 @@ function selectedRuns(runs) {
 
 /**
  * A repair of stale runs includes all stale runs upstream, unless they are in a cell that is too old and rejects that flag.
- * @param {string} path @param {object & Choice} body
+ * @param {string} path @param {Choice & {allow?: string[]}} body
  */
 async function postRerun(path, body) {
   try {

@@ -7,7 +7,7 @@ import os
 import re
 from pathlib import Path
 
-from harness import SOURCE, Scheduler, blocks, cleanup, has, main, same, source, until
+from harness import SOURCE, Scheduler, blocks, cleanup, has, main, same, source
 
 
 def dtss(client, *arguments, status=0):
