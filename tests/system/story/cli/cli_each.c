@@ -57,11 +57,11 @@ START_TEST(a_schedule_runs_on_each_that_is_there)
 	cluster_agent_online(&c, "d");
 	cli_shell(&c, &run, "dtss schedule fire w");
 	cluster_tasks(&c, "state=running", 3);
+	cluster_tasks(&c, "state=blocked", 2);
 	cli_shell(
 		&c, &run,
 		"dtss schedule show w | grep -E '^(skips|skipped_for|runs)'; rm held; dtss wait --name w; dtss ls | wc -l");
-	ck_assert_ptr_nonnull(
-		strstr(run.out, "runs              3\nskips             2\nskipped_for       running\n3\n"));
+	ck_assert_ptr_nonnull(strstr(run.out, "runs              5\nskips             0\n5\n"));
 	cli_shell(&c, &run,
 		  "dtss schedule add --cron '0 0 1 1 *' --on-each mail --name m -- true && dtss schedule fire m; "
 		  "dtss schedule show m | grep skipped_for");
