@@ -47,7 +47,8 @@ def write(tasks: Dict[str, Any], **more: Any) -> str:
 
 def a_fan_out_needs_a_list_of_items() -> None:
     site = Site()
-    loops = {"list": "true", "load": {"for_each": "list", "run": "true"}, "done": {"after": "load", "run": "touch done"}}
+    loops = {"list": "true", "load": {"for_each": "list", "run": "true"},
+             "done": {"after": "load", "run": "touch done"}}
     errors = site.dtss("submit", "--wait", "-f", write(loops), status=1)
     same(files("done"), [])
     has(errors, "for no items, write an empty file")
@@ -159,11 +160,12 @@ def check_reducers(site: Site, array: int, reason: str) -> None:
 
 def a_reducer_needs_the_results_of_a_large_array() -> None:
     site = Site()
-    array = site.sh('[ $DTSS_ARRAY_INDEX = 0 ] || exec sleep 600; echo 1 >"$DTSS_RESULT"', array="0-10000", max_active=1)
+    array = site.sh('[ $DTSS_ARRAY_INDEX = 0 ] || exec sleep 600; echo 1 >"$DTSS_RESULT"',
+                    array="0-10000", max_active=1)
     site.wait_state(array + 1, "succeeded")
     site.dtss("cancel", array)
     reader = {"argv": ["echo", "$DTSS_RESULTS"], "after": [f"any:{array}"], "hold": True}
-    until(lambda: site.probe("/tasks", reader)[0] == 201, "the array has left the memory, so submissions are not refused")
+    until(lambda: site.probe("/tasks", reader)[0] == 201, "the array has left the engine's memory")
     check_reducers(site, array, "more than 10000 indices")
 
 
@@ -205,7 +207,7 @@ def a_rehearsal_follows_the_same_rules() -> None:
         ({"list": "true", "t": {"for_each": "list", "run": "true"}}, "task t "),
         ({"t": {"if": "echo ImportError >&2; false", "run": "true"}}, "2>&1"),
         ({"t": {"if": "echo checking... >&2; false", "run": "true"}}, ""),
-        ({"a": lead, "t": {"array": "0-2", "after": "each:a", "run": "sh count.sh"}}, "results of an array are missing"),
+        ({"a": lead, "t": {"array": "0-2", "after": "each:a", "run": "sh count.sh"}}, "of an array are missing"),
         ({"a": lead, "t": {"array": "0-1", "after": "each:a", "run": "sh count.sh"}}, ""),
     ]
     for tasks, problem in cases:
