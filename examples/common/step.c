@@ -217,10 +217,11 @@ static int refuses_destination(struct step *step, const char *name, enum destina
 /* Prints the recorded output of a completed step, which is in the agent's last message. Returns the exit status. */
 static int step_skip(struct step *step, const char *name, enum destination to)
 {
-	const int wrote_file = step->len == sizeof STEP_WROTE_FILE && strcmp(step->message + 1, STEP_WROTE_FILE) == 0;
+	const char *output = step->message + 1;
+	const int wrote_file = step->len == sizeof STEP_WROTE_FILE && strcmp(output, STEP_WROTE_FILE) == 0;
 
 	if (step->len > 1 && !wrote_file)
-		fwrite(step->message + 1, 1, step->len - 1, stdout);
+		fwrite(output, 1, step->len - 1, stdout);
 	else if (wrote_file || to == TO_FILE || to == TO_PIPE)
 		return step_refuse(step, STEP_OUTPUT_LOST, name) ? STEP_NOT_RUN : EXIT_SUCCESS;
 	else if (to == TO_LOG)

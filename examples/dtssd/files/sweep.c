@@ -209,7 +209,8 @@ static int visit_ref(void *ctx, const struct storage_object *ref)
 {
 	struct sweep *w = ctx;
 	struct file_session *s = w->session;
-	const int is_live = !strchr(ref->name, '.') && !name_set_has(&w->evicted, ref->name) &&
+	const int may_stay = !strchr(ref->name, '.') && !name_set_has(&w->evicted, ref->name);
+	const int is_live = may_stay &&
 			    (name_set_has(&w->live, ref->name) ||
 			     (ref->name[0] == 'u' && (ref->modified > w->expired || is_lent(w, ref->name))));
 	int rc = repository_open(s, ref->name);
