@@ -57,7 +57,15 @@ static int signal_awaits_first_round(struct sim *s)
 	       s->schedulers[r->scheduler].asked_ns <= judge_now(s, r->scheduler).mono_ns;
 }
 
-/* S17: at rest a signal is stored only while a subscriber owes it a run, because its queue or the store is full, or for S61. */
+/* Returns 1 if the schedule is paused, its queue or the store may be full, or it may await a report (S61). */
+static int signal_may_be_owed(struct sim *s, uint32_t which)
+{
+	const int may_be_full = s->sched_cfg.tasks_max || s->sched_cfg.queue_tasks_max || s->tasks_bytes_max;
+
+	return s->judge.schedules[which].was.paused || may_be_full || judge_may_await_report(s, which);
+}
+
+/* S17: at rest a signal is stored only while a subscriber owes it a run. */
 void judge_signals_rest(struct sim *s)
 {
 	const struct judge_signals *all = &s->judge.signals;
@@ -66,9 +74,8 @@ void judge_signals_rest(struct sim *s)
 	uint32_t i;
 
 	for (i = 0; i < SIM_SCHEDULES; i++)
-		if ((judge_may_await_report(s, i) || s->sched_cfg.tasks_max || s->sched_cfg.queue_tasks_max ||
-		     s->tasks_bytes_max) &&
-		    s->judge.schedules[i].subscribes && s->judge.schedules[i].was.signal < followed)
+		if (signal_may_be_owed(s, i) && s->judge.schedules[i].subscribes &&
+		    s->judge.schedules[i].was.signal < followed)
 			followed = s->judge.schedules[i].was.signal;
 	disk->was_full = disk->percent >= 100;
 	if (signal_awaits_first_round(s))
