@@ -54,7 +54,7 @@ START_TEST(a_value_comes_again)
 			    "echo $a $b\n"
 			    "test $DTSS_ATTEMPT = 2");
 	ck_assert_int_eq(run.status, 0);
-	ck_assert_str_eq(run.out, "1 other\n1 other\n");
+	ck_assert_str_eq(run.out, "1 other\n");
 	has("ran", "x\n");
 	task("",
 	     "dtss step --keep big -- head -c 4097 /dev/zero | wc -c; dtss step --keep full -- head -c 4096 /dev/zero | wc -c");
@@ -166,12 +166,12 @@ END_TEST
 
 START_TEST(the_order_of_a_loop_and_the_attempts_own_paths_may_change)
 {
-	task("--retries 1", "set -e; names='a b'; [ $DTSS_ATTEMPT = 1 ] || names='b a c'\n"
+	task("--retries 1", "exec >>$DIR/greeted; set -e; names='a b'; [ $DTSS_ATTEMPT = 1 ] || names='b a c'\n"
 			    "for name in $names; do dtss step --keep greet -- echo $name; done\n"
 			    "dtss step own -- true $DTSS_RESULT --in=$DTSS_RESULTS/1\n"
 			    "test $DTSS_ATTEMPT = 2");
 	ck_assert_int_eq(run.status, 0);
-	ck_assert_str_eq(run.out, "a\nb\nb\na\nc\n");
+	has("greeted", "a\nb\nb\na\nc\n");
 }
 END_TEST
 

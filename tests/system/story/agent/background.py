@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: MIT
 """A task lasts until the processes of its session have ended. Usage: background.py SCENARIO"""
 
+import os
+import shutil
 import signal
 from pathlib import Path
 from typing import Any
@@ -69,6 +71,8 @@ def a_stop_is_no_success() -> None:
 
 
 def the_wait_ends_after_an_hour() -> None:
+    if not shutil.which("faketime") and not os.environ.get("CI"):
+        return  # make deps-proof installs it.
     server = Scheduler(config="lease_ms = 36000000\nheartbeat_ms = 200\n")
     clock = MovingClock()
     server.agent("w", "--slots", 2, env={**clock.env, "FAKETIME_DONT_FAKE_MONOTONIC": "0"})

@@ -173,7 +173,8 @@ START_TEST(it_is_told_that_a_task_starts_again)
 	(void)cluster_agent(&c, CLUSTER_SAME, "two", "--grace", "1", NULL);
 	cli_end(&c, &run);
 	ck_assert_str_eq(run.out, "first\nsecond\n");
-	ck_assert_int_eq(run.status, 0);
+	ck_assert_ptr_nonnull(strstr(run.err, "also contains that of an earlier attempt"));
+	ck_assert_int_eq(run.status, 125);
 }
 END_TEST
 

@@ -56,7 +56,7 @@ def bursts(site: Installation) -> None:
     for burst in "123":
         until(lambda: read("out").endswith(f"\n{burst}0000\n"), f"the end of burst {burst}")
         Path("go" + burst).touch()
-    require(follower.wait() == 0, read("err"))
+    require(follower.wait() == 1 and "standard output is incomplete" in read("err"), read("err"))
     written = site.run("seq 10000; seq 20000; seq 30000").stdout
     parts = re.split(r"\n\[dtss: (\d+) bytes are left out here\]\n", read("out"))
     for text, gap in zip(parts[::2], parts[1::2] + ["0"]):
