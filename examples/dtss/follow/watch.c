@@ -231,18 +231,21 @@ static int watch_release(struct watch *w)
 	return 0;
 }
 
-/* A completed step is skipped in later attempts, so its output may be among the discarded bytes. */
+/* A completed step is skipped in later attempts, so output that it has not recorded may be among the discarded bytes. */
 static int watch_may_lack_steps(const struct watch *w)
 {
 	struct call call = { .reached = 1 };
+	const json_t *step;
 	char path[64];
 	int may_lack;
+	size_t i;
 
 	if (!w->follows[0].hold.has_lost || strcmp(task_text(w->task, "state"), "succeeded") != 0)
 		return 0;
 	snprintf(path, sizeof path, "/tasks/%lld/steps", (long long)w->id);
-	may_lack = call_persist(w->cli, &call, "GET", path, NULL) != 0 ||
-		   json_array_size(json_object_get(call.json, "steps")) > 0;
+	may_lack = call_persist(w->cli, &call, "GET", path, NULL) != 0;
+	json_array_foreach (json_object_get(call.json, "steps"), i, step)
+		may_lack |= task_number(step, "bytes") == 0;
 	call_fini(&call);
 	return may_lack;
 }

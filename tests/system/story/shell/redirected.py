@@ -101,9 +101,9 @@ def retries_do_not_mix_output() -> None:
 
 def skipped_steps_give_a_status() -> None:
     Site()
-    script = "dtss step %s head -- echo head; [ $DTSS_ATTEMPT = 2 ] && echo body"
-    err(f"dtss run {RETRY} -- sh -c '{script % '--keep'}'", "head\nbody\n")
-    has(err(f"dtss run {RETRY} -- sh -c '{script % ''}'", "body\n", 125), "may lack that of steps", "--keep")
+    script = "dtss step %s head -- echo head; echo try $DTSS_ATTEMPT; [ $DTSS_ATTEMPT = 2 ]"
+    err(f"dtss run {RETRY} -- sh -c '{script % '--keep'}'", "head\ntry 2\n")
+    has(err(f"dtss run {RETRY} -- sh -c '{script % ''}'", "try 2\n", 125), "may lack that of steps", "--keep")
 
 
 def a_restart_gives_a_status() -> None:
