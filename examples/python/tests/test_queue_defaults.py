@@ -10,6 +10,7 @@ import pytest
 
 @pytest.fixture
 def db(place, on_file):
+    on_file.resume()  # The store exists after its first use.
     place.dtss("queue", "set", "default", "--default-retries", "2", "--default-priority", "5")
     with closing(sqlite3.connect("shop.db")) as connection:
         yield connection
