@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""Usage: refusals.py FUNCTION. Requests that would do the wrong thing run nothing, and their corrections do the work."""
+"""Usage: refusals.py FUNCTION. Mistaken requests run nothing, and their corrections do the work."""
 
 import json
 import os
