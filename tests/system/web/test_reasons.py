@@ -37,7 +37,8 @@ int main(int argc, char **argv)
 
 def serve(cluster, stop):
     """A worker that sends the reports in a task's variable ENDS, one for each attempt. It crashes after "started"."""
-    beat = {"name": "scripted", "incarnation": 1, "number": 0, "max_tasks": 8, "tags": ["scripted"], "reports": []}
+    tags = ["scripted", "dtss:5"]  # A strict task needs the second one.
+    beat = {"name": "scripted", "incarnation": 1, "number": 0, "max_tasks": 8, "tags": tags, "reports": []}
     unstarted = []
     while not stop.is_set():
         beat["number"] += 1
@@ -45,7 +46,7 @@ def serve(cluster, stop):
                                      "state": r["kind"].replace("started", "running")} for r in beat["reports"]]
         response = cluster.api("POST", "workers/scripted/poll?wait_ms=200", beat)
         if any(report["kind"] == "started" for report in beat["reports"]):
-            beat.update(incarnation=2, tags=["scripted", "dtss:replaces:1"])
+            beat.update(incarnation=2, tags=[*tags, "dtss:replaces:1"])
         beat.update({key: response["answer"][key] for key in ("epoch", "identity") if "answer" in response}, reports=[])
         for assigned in response.get("assign", []):
             attempt = {key: assigned[key] for key in ("task", "fence", "attempt")}
@@ -78,7 +79,8 @@ def submit_all(cluster):
         "gave_up": new("false", check_every_ms=1000, give_up_ms=1), "not_yet": new("false", check_every_ms=HOUR),
         "waiting_for_time": new(not_before="2100-01-01T00:00:00Z"), "cancel": new(hold=True),
         "waiting_for_retry": new("false", retry={"attempts_max": 2, "backoff_ms_min": HOUR, "backoff_ms_max": HOUR}),
-        "replaced": new(debounce="d", debounce_ms=HOUR), "strict": new("echo data >left", strict=True),
+        "replaced": new(debounce="d", debounce_ms=HOUR),
+        "strict": new(**scripted({"cause": "exit", "detail": "warn=left_files"}, strict=True)),
         "indices_failed": new("false", array="0-1", max_failed=1, concurrency={"one": 1}),
     }
     new(debounce="d", debounce_ms=HOUR)
