@@ -51,13 +51,13 @@ static int is_retired(uint32_t reason)
 	return 0;
 }
 
-START_TEST(the_manual_lists_every_reason_once)
+/* Adds to listed[i] how often the page lists reasons[i]. */
+static void count_listed(const char *name, unsigned *listed)
 {
 	char path[4096], line[256], code[64];
-	unsigned listed[COUNT] = { 0 };
 	FILE *page;
 
-	snprintf(path, sizeof path, "%s/man/%s", getenv("DTSS_SOURCE"), _i ? "dtss_warnings.7" : "dtss_reasons.7");
+	snprintf(path, sizeof path, "%s/man/%s", getenv("DTSS_SOURCE"), name);
 	page = fopen(path, "r");
 	ck_assert_ptr_nonnull(page);
 	while (fgets(line, sizeof line, page) != NULL) {
@@ -68,6 +68,18 @@ START_TEST(the_manual_lists_every_reason_once)
 			listed[i] += reasons[i] == dtss_reason_parse(code);
 	}
 	ck_assert_int_eq(fclose(page), 0);
+}
+
+START_TEST(the_manual_lists_every_reason_once)
+{
+	unsigned listed[COUNT] = { 0 };
+
+	if (_i == 0) {
+		count_listed("dtss_reasons.7", listed);
+	} else {
+		count_listed("dtss_warnings.7", listed);
+		count_listed("dtss_refusals.7", listed);
+	}
 	for (size_t i = 0; i < COUNT; i++)
 		ck_assert_msg(listed[i] == ((dtss_warning_bit(reasons[i]) != 0) == _i && !is_retired(reasons[i])),
 			      "%s is listed %u times", dtss_reason_code(reasons[i]), listed[i]);

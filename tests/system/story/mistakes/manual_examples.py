@@ -22,7 +22,7 @@ def listings():
         yield from re.findall(r"\| `(dtss .*?)` \|$", chapter.read_text(), re.M)
     for page in sorted(path.name for path in (SOURCE / "man").glob("*.[1578]")):
         text = source(page)
-        if page != "dtss_warnings.7":
+        if page not in ("dtss_refusals.7", "dtss_warnings.7"):
             yield from blocks(text)
             yield from map(unescape, re.findall(r'(?:^\.Dl |Li "(?=dtss))(.*?)"?$', text, re.M))
 
