@@ -103,7 +103,8 @@ class Http(Interface):
         spec, retry, rule, schedule, run, parameter = (
             schemas[name]["properties"].keys()
             for name in ("Spec", "Retry", "Rule", "Schedule", "RunSubmission", "Parameter"))
-        return (({*spec, *(f"retry.{name}" for name in retry)} - {"retry", *JOB, *forms.ZERO_MARKS} - forms.JSON.names())
+        return (({*spec, *(f"retry.{name}" for name in retry)} - {"retry", *JOB, *forms.ZERO_MARKS}
+                 - forms.JSON.names())
                 | (rule - {*forms.json_rule({}), "action"}) | (schedule - SCHEDULE.keys() - WORKFLOW.keys())
                 | (run - {"workflow", "parameters", "tasks"}) | (parameter - {"name", "value", "fixed"}))
 
@@ -179,7 +180,8 @@ class Grpc(Http):
     def unknown(self):
         spec, retry, rule = (stubs.message(f"dtss.v1.{name}").DESCRIPTOR.fields_by_name.keys()
                              for name in ("TaskSpec", "RetryPolicy", "RetryPolicy.Rule"))
-        return (({*spec, *(f"retry.{name}" for name in retry)} - {"retry", *JOB, *forms.ZERO_MARKS} - forms.GRPC.names())
+        return (({*spec, *(f"retry.{name}" for name in retry)} - {"retry", *JOB, *forms.ZERO_MARKS}
+                 - forms.GRPC.names())
                 | (set(rule) - {*forms.json_rule({}), "action"}))
 
     @classmethod
