@@ -140,13 +140,19 @@ static int has_option_value(const struct cli *cli)
 	return 0;
 }
 
+static int is_in_task_path(const json_t *task, const char *word)
+{
+	return mistakes_in_path(task_text(json_object_get(task, "env"), "PATH"), word) ||
+	       mistakes_in_path(getenv("PATH"), word);
+}
+
 /* In "--timeout 2 h" or "--tag a b -- make", the rest of an option's value is the first word of the command. */
 static int check_stray(const struct cli *cli, const char *word, int has_dashes)
 {
 	const char *option;
 	json_t *value;
 
-	if (json_task_has_image(cli->task) || strchr(word, '/') || mistakes_in_path(getenv("PATH"), word))
+	if (json_task_has_image(cli->task) || strchr(word, '/') || is_in_task_path(cli->task, word))
 		return 0;
 	json_object_foreach (is_listed(UNITS, word, strlen(word)) ? cli->given : NULL, option, value) {
 		const char *number = task_text(cli->given, option);

@@ -110,7 +110,9 @@ def a_program_may_be_named_like_a_unit_or_a_schedule():
     same(s.dtss("run", "--env", f"PATH={Path('bin').resolve()}", "--timeout", 60, "hours", "ran"), "ran\n")
     for name in "nightly", "sync":
         s.dtss("schedule", "add", name, "--every", "1d", "--", "true")
-    s.dtss("schedule", "edit", "nightly", "sync")
+    has(s.dtss("schedule", "edit", "nightly", "sync", status=1), "put -- before it")
+    same(s.call("/schedules/nightly")["task"]["argv"], ["true"])
+    s.dtss("schedule", "edit", "nightly", "--", "sync")
     same(s.call("/schedules/nightly")["task"]["argv"], ["sync"])
 
 
