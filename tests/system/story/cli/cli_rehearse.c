@@ -85,6 +85,7 @@ START_TEST(children_have_ended_before_the_next_attempt)
 
 	for (size_t i = 0; i < sizeof children / sizeof children[0]; i++) {
 		snprintf(workflow, sizeof workflow,
+			 "allow: [killed_processes]\n"
 			 "tasks:\n"
 			 "  a: |\n"
 			 "    set -e; exec 9>lock; flock -n 9; mkfifo $$\n"

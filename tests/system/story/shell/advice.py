@@ -91,9 +91,8 @@ def recommended_commands_work():
     task = cleanup.shell("dtss submit --wait --output 1M ./y").stdout.strip()
     cleanup.shell(re.search("use (dtss logs.*FILE)", text)[1].replace("ID", task) + "; cat FILE", "hi\n")
     touch = "-- touch 'Smith, John.csv' 'a, and b.csv'"
-    options = re.search("keep them with (.*)", err(f"dtss run --cwd '' {touch}"))[1]
-    same(options.count("--artifact"), 2)
-    cleanup.shell(f"dtss run {options} {touch}; ls *.csv | LC_ALL=C sort", "Smith, John.csv\na, and b.csv\n")
+    fetch = re.search(r"stored 2 files, see (dtss artifacts \d+)", err(f"dtss run --cwd '' {touch}"))[1]
+    cleanup.shell(f"{fetch} --to . >&2; ls *.csv | LC_ALL=C sort", "Smith, John.csv\na, and b.csv\n")
 
 
 def a_refused_rename_names_its_key():
