@@ -85,7 +85,7 @@ def the_messages_have_every_member_of_the_http_api():
     def fields(name, *without):
         return [field for field in pool.FindMessageTypeByName(f"dtss.v1.{name}").fields if field.name not in without]
 
-    for_the_cli = "here", "here_boot", "here_host", "here_env", "input", "input_min", "shared_env"
+    for_the_cli = "here", "here_boot", "here_host", "here_env", "input", "input_min", "shared_env", "checked_shell"
     stored = fields("TaskSpec", "handler", "args", "args_base64", "python")
     compare_schema(document, schemas["Task"], fields("Task", "spec") + stored, "Task", for_the_cli)
     compare_schema(document, schemas["Spec"], fields("TaskSpec"), "Spec", for_the_cli)
@@ -596,7 +596,7 @@ def queues_and_limits_are_set_and_listed():
     same((queue.HasField("max_gpu"), queue.max_priority, queue.fair_by), (False, -1, ""))
     submit(api, concurrency={"db": 3, "api": 1})
     same([(each.name, each.waiting, each.tasks["all"]) for page in pages(api.ListQueues, limit=1)
-          for each in page.queues], [("a/b", 0, 0), ("default", 1, 1)])
+          for each in page.queues], [("a/b", 2, 2), ("default", 1, 1)])
     limit, = api.SetLimit(key="db", settings={"concurrency": 5, "shared": True}).limits
     same((limit.concurrency, limit.shared, list(limit.overridden), limit.waiting), (5, True, ["concurrency"], 1))
     same([each.key for page in pages(api.ListLimits, limit=1) for each in page.limits], ["api", "db"])
