@@ -165,6 +165,7 @@ struct sim_job {
 	uint8_t hurried;           /* It is unique, and CLIENT_OTHER has neither its start time nor its deadline. */
 	uint8_t keyed, held, news; /* news: it uses what the first release did not know */
 	uint8_t limited, debounced;
+	uint8_t has_zeros;               /* 1: a priority of 0 is explicit */
 	uint32_t flow;                   /* The number for client_flow_spec(), or 0. */
 	int64_t awaited_ns;              /* The scheduled time of the run of s0 that it waits for, or 0. */
 	struct dtss_submitter submitter; /* of ASK_SUBMIT */

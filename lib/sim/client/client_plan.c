@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include "node/kernel/cluster/gate.h"
 #include "sim/sim.h"
 
 /* What the clients of a run want: each feature is absent in about half of the seeds. */
@@ -66,6 +67,12 @@ static void plan_times(struct sim *s, struct sim_job *job)
 			INT64_C(1700000000000000000) + (int64_t)(job->next_ns + sim_choose(s, 40000) * SIM_MS);
 }
 
+/* S74: a cluster with a member of the last release drops or refuses the fields of this release. */
+static int plan_is_upgrading(const struct sim *s)
+{
+	return s->shared.on && shared_gate_crashed_release(s) == GATE_LAST_RELEASE;
+}
+
 static void plan_requirements(struct sim *s, struct sim_job *job)
 {
 	if (plan_use(s, USE_TAGS, 2))
@@ -75,6 +82,7 @@ static void plan_requirements(struct sim *s, struct sim_job *job)
 	/* not drawn, so that the choices of older runs keep their meaning */
 	job->zones = client_uses_zones(s) ? job->number & SIM_ALL_ZONES : 0;
 	job->news = client_uses(s, USE_TAGS) && client_uses(s, USE_GPUS) && job->number % 3 == 0;
+	job->has_zeros = job->news && !plan_is_upgrading(s);
 	job->command = s->sweep.on || (client_uses(s, USE_TAGS) && job->number % 3 == 1);
 	if (client_uses_containers(s) && job->number % 4 == 2)
 		job->container = DTSS_CONTAINERS_RUN | (job->number % 8 == 2 ? DTSS_CONTAINERS_VOLUMES : 0);

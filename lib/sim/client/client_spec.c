@@ -173,7 +173,7 @@ void client_spec(const struct sim_job *job, enum client_variant variant, struct 
 	if (job->container && job->number % 5 == 4)
 		spec->uploads = "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef:" SIM_OWNER;
 	spec->priority = job->priority;
-	spec->explicit_zeros = job->news && job->number % 3 == 0 ? DTSS_ZERO_PRIORITY : 0;
+	spec->explicit_zeros = job->has_zeros ? DTSS_ZERO_PRIORITY : 0;
 	spec->timeout_ms = job->timeout_ms;
 	spec->start_deadline_ms = job->deadline_ms;
 	spec->not_before_ns = job->not_before_ns;
