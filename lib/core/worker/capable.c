@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "core/worker/capable.h"
+#include "base/text.h"
 #include "core/driver.h"
 
 /*
@@ -77,22 +78,15 @@ static int is_cache_correct(const struct dtss_sched *s, const struct requirement
 	return found.first == n->capable.first && found.second == n->capable.second;
 }
 
-static int capable_has_tag(const struct dtss_sched *s, const struct worker *w, const char *text)
-{
-	const struct intern *tag = intern_find(&s->tags, text);
-
-	return tag && worker_has_tag(w, tag->number);
-}
-
 size_t capable_count_for_image(const struct dtss_sched *s, const struct dtss_task_spec *spec)
 {
 	size_t count = 0;
 
 	for (const struct worker *w = s->available; w; w = w->next_available) {
-		int fits = capable_has_tag(s, w, DTSS_TAG_CONTAINERS);
+		int fits = text_listed(w->shape.tags, w->shape.tag_count, DTSS_TAG_CONTAINERS);
 
 		for (size_t i = 0; fits && i < spec->tag_count; i++)
-			fits = capable_has_tag(s, w, spec->tags[i]);
+			fits = text_listed(w->shape.tags, w->shape.tag_count, spec->tags[i]);
 		count += fits ? 1 : 0;
 	}
 	return count;

@@ -283,6 +283,21 @@ static int schedule_keeps_tasks(const struct node_schedule *old, const struct no
 	return old != NULL && workflow_version(old) == workflow_version(made);
 }
 
+/* Returns 1 if it has refused a schedule that has only times, and none of them in the future. */
+static int schedule_refuse_expired(struct dtss_node *n, struct node_request *r, const struct node_schedule *one,
+				   int64_t now_ns)
+{
+	const struct dtss_zone *zone = one->zone != NULL ? &one->zone->zone : NULL;
+
+	if (one->plan.def.signal != NULL || plan_next(&one->plan, zone, now_ns) != INT64_MAX)
+		return 0;
+	if (one->plan.def.end_ns != 0)
+		node_answer_invalid(n, r, "end", "a time after the next run; this schedule would never run");
+	else
+		node_answer_invalid(n, r, "when", "an expression with at least one run time in the future");
+	return 1;
+}
+
 static void schedule_put(struct dtss_node *n, struct dtss_time now, struct node_request *r, uint32_t what,
 			 const struct dtss_schedule *theirs)
 {
@@ -317,16 +332,8 @@ static void schedule_put(struct dtss_node *n, struct dtss_time now, struct node_
 	rc = schedule_decode(n, &def, &made);
 	if (rc == 0) {
 		made->zone = zone;
-		if (def.signal == NULL && !schedule_is_redeployed(r, old, &def) &&
-		    plan_next(&made->plan, zone != NULL ? &zone->zone : NULL, now.wall_ns) == INT64_MAX) {
-			schedule_free(n, made);
-			node_answer_invalid(n, r, def.end_ns != 0 ? "end" : "when",
-					    def.end_ns != 0 ?
-						    "a time after the next run; this schedule would never run" :
-						    "an expression with at least one run time in the future");
-			return;
-		}
-		if (schedule_refuse_gap(n, r, made, now.wall_ns) ||
+		if ((!schedule_is_redeployed(r, old, &def) && schedule_refuse_expired(n, r, made, now.wall_ns)) ||
+		    schedule_refuse_gap(n, r, made, now.wall_ns) ||
 		    (!schedule_keeps_tasks(old, made) &&
 		     node_warn_graph(n, r, def.task, plan_task_count(&def), DTSS_GRAPH_ONE_GROUP))) {
 			schedule_free(n, made);

@@ -131,7 +131,8 @@ START_TEST(a_task_that_exceeds_its_memory_is_killed_and_told_why)
 	expect_between(&c, 4, "exit_code", 3, 3);
 	expect(&c, "dtss submit --mem 32M -- sh -c '" USE("64M") "; true'; dtss wait 5; echo $?", "5\n0\n");
 	expect_end(&c, 5, "exit", "a process was killed for lack of memory");
-	expect(&c, "dtss submit --mem 32M -- sh -c 'kill -9 $$'; dtss submit --allow small_memory --mem 1 -- true", "6\n7\n");
+	expect(&c, "dtss submit --mem 32M -- sh -c 'kill -9 $$'; dtss submit --allow small_memory --mem 1 -- true",
+	       "6\n7\n");
 	expect_end(&c, 6, "signal", "");
 	expect_end(&c, 7, "out_of_memory", "the limit is 1 bytes");
 	close_enforcing(&c);
