@@ -186,10 +186,11 @@ START_TEST(a_large_directory_of_environments_is_cleared_once_a_day)
 }
 END_TEST
 
-START_TEST(a_directory_that_cannot_be_passed_on_causes_a_warning)
+START_TEST(a_directory_that_cannot_be_passed_on_is_refused)
 {
-	exits("d=$(printf 'caf\\351'); mkdir $d; cd $d; dtss run -- true", 0, "will be deleted");
-	exits("cd caf*; dtss submit --strict -- true", 1, "refused in strict mode");
+	exits("d=$(printf 'caf\\351'); mkdir $d; cd $d; dtss run -- true", 125, "not valid UTF-8");
+	exits("cd caf*; dtss submit -- true", 1, "--cwd '' for a temporary directory");
+	prints("cd caf*; dtss run --cwd '' -- true", "");
 	prints("dtss ls --columns id", "1\n");
 }
 END_TEST
@@ -226,7 +227,7 @@ Suite *suite_story_cli_here(void)
 	tcase_add_test(tcase, a_temporary_directory_is_created_only_when_it_is_needed);
 	tcase_add_test(tcase, a_key_is_the_same_from_everywhere);
 	tcase_add_test(tcase, a_command_has_the_environment_that_is_here);
-	tcase_add_test(tcase, a_directory_that_cannot_be_passed_on_causes_a_warning);
+	tcase_add_test(tcase, a_directory_that_cannot_be_passed_on_is_refused);
 	tcase_add_test(tcase, secrets_stay_here);
 	tcase_add_test(tcase, the_runs_of_a_schedule_share_one_saved_environment);
 	tcase_add_test(tcase, a_large_directory_of_environments_is_cleared_once_a_day);

@@ -117,17 +117,18 @@ END_TEST
 START_TEST(a_schedule_keeps_its_expectation_and_shows_its_last_warnings)
 {
 	open_with_agent(NULL);
+	prints("echo 'setsid tail -f /dev/null & until grep -qx tail /proc/$!/comm; do sleep 0.01; done' >daemon", "");
 	expect("e() { dtss schedule show $1 --json | grep -c expect_ms; }; "
 	       "dtss schedule add a --cron @daily --expect 26h -- true >/dev/null; "
 	       "curl -sf $DTSS_URL/v1/schedules -H 'Content-Type: application/json' "
 	       "-d '{\"name\":\"a\",\"cron\":\"@daily\",\"task\":{\"argv\":[\"true\"]}}' >/dev/null; e a; "
 	       "dtss schedule edit a --expect '' >/dev/null; e a; "
 	       "for x in ', expect: 26h' ''; do "
-	       "echo \"{name: w, schedule: {cron: '@daily'$x}, tasks: {t: {run: [cp, /bin/sh, out]}}}\" >w.yaml; "
+	       "echo \"{name: w, schedule: {cron: '@daily'$x}, tasks: {t: {run: [sh, $PWD/daemon]}}}\" >w.yaml; "
 	       "dtss apply w.yaml >/dev/null; e w; done; "
-	       "dtss schedule edit a --cwd '' -- cp /bin/sh out >/dev/null; dtss schedule fire a w >/dev/null; "
+	       "dtss schedule edit a -- sh daemon >/dev/null; dtss schedule fire a w >/dev/null; "
 	       "dtss wait 1 2 2>/dev/null; dtss schedule ls 2>&1 >/dev/null | cut -d ' ' -f 1-4; "
-	       "dtss schedule show a 2>&1 | grep -c 'task 1 left out'",
+	       "dtss schedule show a 2>&1 | grep -c 'task 1 .*daemon tail'",
 	       "1\n0\n1\n0\ndtss: warning: schedule a:\ndtss: warning: schedule w:\n1\n");
 	cli_teardown();
 }

@@ -186,7 +186,7 @@ def advice(t: Terminal) -> None:
     t.expect(f"{UP} && dtss queue pause default && dtss submit --array 1-9 --max-active 1 true")
     has(t.expect("dtss priority '1[7]' 5", status=1).err, "--max-active", "dtss priority 1 N")
     has(t.expect("dtss cancel 1; dtss wait 1; dtss priority '1[7]' 5", status=1).err, "does not exist; see")
-    has(t.run("dtss submit echo ::: a b").err, "warning:", "dtss submit --each")
+    has(t.expect("dtss submit echo ::: a b", status=1).err, "dtss submit --each")
     same(t.expect("dtss submit nice parallel echo ::: a b").err, "")
     same(t.expect("dtss queue set new --concurrency 2").err, "")
     same(t.expect("dtss schedule add s --every 1d -- true && dtss schedule pause s").err, "")
