@@ -360,7 +360,9 @@ class C(Program):
     PUT, GET, LIST, SIBLING = 1, 6, 7, 2 ** 62
 
     def unknown(self):
-        spec = c_members("dtss/task.h", "dtss_task_spec") - {"affinity", "affinity_host", "retry"}
+        # The affinity exists only in a submission. The scheduler adds kills_background to assignments; mixed tests it.
+        transient = {"affinity", "affinity_host", "kills_background"}
+        spec = c_members("dtss/task.h", "dtss_task_spec") - transient - {"retry"}
         retry = {f"retry.{name}" for name in c_members("dtss/policy.h", "dtss_retry")}
         return (((spec | retry) - forms.C.names() - forms.ZERO_MARKS)
                 | (c_members("dtss/policy.h", "dtss_retry_rule") - {"causes", "action", "exit_min", "exit_max"})
