@@ -85,7 +85,7 @@ static int linked_has_implied_fields(const struct dtss_request *request)
 	const struct dtss_task_spec *specs = node_linked_tasks(request, &count);
 
 	for (size_t i = 0; i < count; i++)
-		if (spec_has_affinity(&specs[i]) || specs[i].checked_shell != 0)
+		if (spec_has_affinity(&specs[i]) || specs[i].checked_shell != 0 || specs[i].explicit_zeros != 0)
 			return 1;
 	return 0;
 }

@@ -7,7 +7,7 @@
 
 /*
  * What a client does about a scheduler of an older release. It replaces that scheduler if it is an automatic one, and
- * otherwise says what to upgrade. Only the submitter, which the library adds by itself, is left out for it.
+ * otherwise says what to upgrade. Only the fields that are added without the user asking for them are left out for it.
  *
  *      first change, or a worker ──► hang up ──► WELCOME ──► dtssd --for FILE ──► hang up ──► WELCOME, which is accepted
  *
@@ -58,8 +58,11 @@ const struct dtss_task_spec *node_linked_tasks(const struct dtss_request *reques
 	return specs;
 }
 
-/* The request is the caller's own copy. */
-static void linked_drop_implied_fields(struct dtss_request *request)
+/*
+ * The request is the caller's own copy. compat 0.9: such a cell treats an explicit 0 as unset, as it does for its own clients. A
+ * client that is newer than its scheduler keeps the 0, and is told to upgrade the scheduler first.
+ */
+static void linked_drop_implied_fields(const struct node_linked *l, struct dtss_request *request)
 {
 	size_t count;
 	struct dtss_task_spec *specs = (struct dtss_task_spec *)node_linked_tasks(request, &count);
@@ -67,6 +70,8 @@ static void linked_drop_implied_fields(struct dtss_request *request)
 	for (size_t i = 0; i < count; i++) {
 		spec_drop_affinity(&specs[i]);
 		specs[i].checked_shell = 0;
+		if (l->peer)
+			specs[i].explicit_zeros = 0;
 	}
 }
 
@@ -82,7 +87,7 @@ int node_linked_adapt(struct dtss_node *n, struct node_request *r)
 		return DTSS_E_NOMEM;
 	if (r->link.has_submitter)
 		request->reserved = request->submitter.task.v != 0 ? REQUEST_FOLLOW_UP : 0;
-	linked_drop_implied_fields(request);
+	linked_drop_implied_fields(n->linked, request);
 	request->submitter = (struct dtss_submitter){ 0 };
 	len = request_encode_forwarded(request, request_origin(request), NULL, 0);
 	frame = keep_take(&r->keep, len);

@@ -179,6 +179,27 @@ int node_admit_refuse_newer(struct dtss_node *n, struct dtss_time now, struct no
 	return 0;
 }
 
+/* Returns the explicit zeros of the task without which its queue would give it another value. */
+static uint64_t admission_needed_zeros(const struct dtss_node *n, const struct dtss_task_spec *spec)
+{
+	const char *queue = spec->queue != NULL && spec->queue[0] != '\0' ? spec->queue : "default";
+	struct dtss_queue_view view = { .size = sizeof view };
+	const int64_t *rules = view.policy.values;
+	uint64_t zeros = 0;
+
+	if (spec->explicit_zeros == 0 || dtss_sched_queue_get(n->sched, queue, &view) != 0)
+		return 0;
+	if (rules[DTSS_QUEUE_DEFAULT_RETRIES] != 0)
+		zeros |= DTSS_ZERO_RETRIES;
+	if (rules[DTSS_QUEUE_DEFAULT_PRIORITY] != 0 || rules[DTSS_QUEUE_MAX_PRIORITY] < 0)
+		zeros |= DTSS_ZERO_PRIORITY;
+	if (rules[DTSS_QUEUE_DEFAULT_TIMEOUT] != 0 || rules[DTSS_QUEUE_MAX_TIMEOUT] != 0)
+		zeros |= DTSS_ZERO_TIMEOUT;
+	if (rules[DTSS_QUEUE_DEFAULT_GPU] != 0)
+		zeros |= DTSS_ZERO_GPUS;
+	return spec->explicit_zeros & zeros;
+}
+
 int node_must_drop_fields(const struct dtss_node *n, const struct dtss_task_spec *specs, size_t count)
 {
 	struct dtss_task_spec spec;
@@ -187,7 +208,7 @@ int node_must_drop_fields(const struct dtss_node *n, const struct dtss_task_spec
 		return 0;
 	for (size_t i = 0; i < count; i++)
 		if (size_import(&spec, sizeof spec, (const char *)specs + i * specs->size) == 0 &&
-		    (spec.checked_shell != 0 || (spec.explicit_zeros != 0 && !caps_in_use(n->sched))))
+		    (spec.checked_shell != 0 || spec.explicit_zeros != admission_needed_zeros(n, &spec)))
 			return 1;
 	return 0;
 }
@@ -195,8 +216,7 @@ int node_must_drop_fields(const struct dtss_node *n, const struct dtss_task_spec
 void node_drop_fields(const struct dtss_node *n, struct dtss_task_spec *spec)
 {
 	spec->checked_shell = 0;
-	if (!caps_in_use(n->sched))
-		spec->explicit_zeros = 0;
+	spec->explicit_zeros = admission_needed_zeros(n, spec);
 }
 
 int node_owner_rights(const struct dtss_node *n, const char *owner, struct keep *k,

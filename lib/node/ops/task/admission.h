@@ -47,8 +47,8 @@ int node_admit_refuse_newer(struct dtss_node *n, struct dtss_time now, struct no
 			    const struct dtss_task_spec *specs, size_t count);
 /*
  * compat 0.9: a cluster cannot store explicit_zeros and checked_shell during its upgrade. Clients add them by themselves, so they
- * are no reason to refuse a request, except for explicit_zeros if a queue has defaults. Returns 1 if the caller must pass these
- * tasks to node_drop_fields().
+ * are no reason to refuse a request, except for a 0 that the default of the task's queue would replace. Returns 1 if the caller must
+ * pass these tasks to node_drop_fields().
  */
 int node_must_drop_fields(const struct dtss_node *n, const struct dtss_task_spec *specs, size_t count);
 void node_drop_fields(const struct dtss_node *n, struct dtss_task_spec *spec);
