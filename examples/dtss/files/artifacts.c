@@ -120,7 +120,7 @@ static void collect_one(struct collection *c, long long id, const char *subdir)
 
 	if (c->failed)
 		return;
-	if (c->cli->json) {
+	if (c->cli->json && (count > 0 || c->patterns)) {
 		(void)json_object_set_new(c->call.json, "task", json_integer(id));
 		(void)json_object_set_new(c->call.json, "directory", json_string(subdir));
 		print_json(c->call.json);
