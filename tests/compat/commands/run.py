@@ -12,7 +12,9 @@ The recording is in tests/compat/last/commands, and each release replaces it:
 
 Do not edit a recording. If a later release corrects a wrong result or rewords a sentence on standard output, add an
 entry to corrections.json: in each command that matches the regular expression "command", the text "was" is expected to
-be "is". An entry with numbers corrects the exit status. "why" gives the reason. A new recording empties the file.
+be "is". An entry with numbers corrects the exit status. If the upgrade notes tell users to add an option, "add"
+has it in place of "was" and "is", and the command must then behave as recorded. "why" gives the reason. A new recording
+empties the file.
 """
 import argparse
 import contextlib
@@ -53,7 +55,10 @@ def corrected(results: List[Result], corrections: List[Dict[str, Any]]) -> List[
     for entry in corrections:
         is_used = False
         for one in (one for one in results if re.search(entry["command"], one.get("command", ""))):
-            if entry["was"] == one["status"]:
+            if "add" in entry:
+                one["command"] += " " + entry["add"]
+                is_used = True
+            elif entry["was"] == one["status"]:
                 one.update(status=entry["is"], has_message=one["has_message"] and entry["is"] != 0)
                 is_used = True
             elif isinstance(entry["was"], str) and entry["was"] in one["stdout"]:

@@ -92,6 +92,8 @@ def test_a_correction_changes_only_what_it_names():
     other = {**result(ROWS), "command": "dtss runs"}
     assert corrected([result(ROWS), other], [entry]) == [result("1\theld\n2\tfailed\n"), other]
     assert corrected([result("", status=1, has_message=True)], [{**entry, "was": 1, "is": 0}]) == [result("")]
+    assert corrected([other], [{"command": "^dtss runs", "add": "--all", "why": "needed"}]) == [
+        {**other, "command": "dtss runs --all"}]
     with pytest.raises(AssertionError):
         corrected([other], [entry])
 
