@@ -181,7 +181,7 @@ C = Form("""name queue key argv cwd tags after priority start_deadline_ms timeou
     after_run after_run_offset_ms uploads artifacts items""", {
     **{name: (name, int, bool)
        for name in ("one_output", "singleton", "on_failure", "allow_failure", "after_run_same_time", "strict",
-                    "no_requeue", "owner_rights")},
+                    "no_requeue", "owner_rights", "checked_shell")},
     "allow": ("allow", *bits(WARNINGS)),
     **{name: rows(name, "name", "value") for name in ("env", "shared_env", "labels", "headers")},
     **{name: rows(name, "name", "amount") for name in ("resources", "concurrency")},
