@@ -206,12 +206,46 @@ static void print_plan(const struct cli *cli, const struct period *period, const
 		    tasks == 1 ? "task" : "tasks", i, i == 1 ? "run" : "runs");
 }
 
+/* The values are left out, because they may be confidential. */
+static void tell_kept_overrides(const struct cli *cli, const json_t *runs)
+{
+	const json_t *given = json_object_get(cli->set, "set"), *run, *parameter;
+	size_t i, k;
+
+	json_array_foreach (runs, i, run)
+		json_array_foreach (json_object_get(run, "parameters"), k, parameter) {
+			const char *name = task_text(parameter, "name");
+
+			if (json_is_true(json_object_get(parameter, "set")) && !json_object_get(given, name))
+				say("run %s keeps its earlier --set value of %s; to change it, rerun it with --set %s=VALUE",
+				    task_text(run, "name"), name, name);
+		}
+}
+
+static void tell_queued(const json_t *runs)
+{
+	const char *name = NULL;
+	const json_t *run;
+	size_t i, count = 0;
+
+	json_array_foreach (runs, i, run)
+		if (strcmp(task_text(run, "state"), "queued") == 0) {
+			name = task_text(run, "name");
+			count++;
+		}
+	if (count == 1)
+		say("run %s is queued until the schedule's earlier runs have finished", name);
+	else if (count > 1)
+		say("%zu runs are queued until the schedule's earlier runs have finished", count);
+}
+
 static int wait_for_runs(const struct cli *cli, const json_t *runs)
 {
 	int status = CLI_OK;
 	const json_t *run;
 	size_t i;
 
+	tell_queued(runs);
 	json_array_foreach (runs, i, run) {
 		struct cli one = *cli;
 
@@ -239,6 +273,7 @@ static int rerun(const struct cli *cli, const char *path, const struct period *p
 			print_json(call.json);
 		else
 			print_plan(cli, period, runs, json_object_get(call.json, "plan"));
+		tell_kept_overrides(cli, runs);
 		status = cli->wait ? wait_for_runs(cli, runs) : CLI_OK;
 		json_array_foreach (json_object_get(call.json, "plan"), i, step)
 			if (strcmp(task_text(step, "reason"), "removed") == 0)

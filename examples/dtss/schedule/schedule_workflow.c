@@ -228,26 +228,36 @@ int schedule_overrides(const struct cli *cli, const char *name, char **ret_body)
 
 /* ---- queued runs ---- */
 
-size_t schedule_count_queued(const struct cli *cli, const char *name)
+static size_t count_runs(const struct cli *cli, const char *name, const char *state)
 {
 	struct call call = { .quiet = 1, .advisory = 1 };
 	json_t *runs = json_array();
 	size_t count;
 
-	(void)runs_list(cli, &call, &(struct runs_query){ .schedule = name, .states = "queued" }, runs);
+	(void)runs_list(cli, &call, &(struct runs_query){ .schedule = name, .states = state }, runs);
 	count = json_array_size(runs);
 	json_decref(runs);
 	call_fini(&call);
 	return count;
 }
 
+size_t schedule_count_queued(const struct cli *cli, const char *name)
+{
+	return count_runs(cli, name, "queued");
+}
+
 void schedule_note_queued(const struct cli *cli, const json_t *before, const json_t *after)
 {
 	const json_t *tasks = json_object_get(before, "tasks");
 	const char *name = task_text(after, "name");
-	const size_t count =
-		tasks && !json_equal(tasks, json_object_get(after, "tasks")) ? schedule_count_queued(cli, name) : 0;
+	const int has_changed = tasks && !json_equal(tasks, json_object_get(after, "tasks"));
+	const size_t count = has_changed ? schedule_count_queued(cli, name) : 0;
+	const size_t active = has_changed ? count_runs(cli, name, "running") : 0;
 
+	if (active > 0)
+		say("schedule %s: %zu active %s the old definition, also for tasks that have not started; to restart "
+		    "with the new one, use `dtss cancel RUN` and, once it has stopped, `dtss rerun RUN --latest`",
+		    name, active, active == 1 ? "run keeps" : "runs keep");
 	if (count > 0)
 		say("schedule %s: %zu queued %s the old definition; to use the new one, stop a backfill with "
 		    "`dtss schedule backfill %s --cancel` and repeat it, or use `dtss cancel RUN` and `dtss rerun RUN --failed --latest`",

@@ -45,7 +45,7 @@ void schedule_add_origin(const struct cli *cli, json_t *view);
 int schedule_overrides(const struct cli *cli, const char *name, char **ret_body);
 /* Returns the number of the schedule's queued runs, or 0 if the scheduler cannot tell. */
 size_t schedule_count_queued(const struct cli *cli, const char *name);
-/* If the tasks differ between two stored definitions, prints how to move the queued runs to the new one. */
+/* If the tasks differ between two stored definitions, prints how to move the queued and active runs to the new one. */
 void schedule_note_queued(const struct cli *cli, const json_t *before, const json_t *after);
 /* Replaces each operand that names a workflow schedule by the group of its most recent run. */
 void schedule_select_last_run(struct cli *cli);

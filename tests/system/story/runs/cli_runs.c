@@ -46,6 +46,35 @@ START_TEST(repairs_and_new_runs_take_turns)
 }
 END_TEST
 
+START_TEST(a_rerun_names_the_overrides_that_it_keeps)
+{
+	static const char kept[] =
+		"dtss: run w@1 keeps its earlier --set value of stage; to change it, rerun it with --set stage=VALUE\n";
+
+	cluster_write(&c, "w.yaml", "set: {stage: prod}\ntasks:\n  a: echo $stage >>log\n");
+	expect(ADD BACKFILL(01, 03) IDLE "dtss rerun w@1 --set stage=test --wait 2>&1 | grep keeps; : >log", "");
+	expect("dtss rerun --schedule w --latest --dry-run" PERIOD(01, 03) " 2>&1 | grep keeps", kept);
+	expect("dtss rerun --schedule w --latest --wait" PERIOD(01, 03) " 2>&1 | grep keeps", kept);
+	expect("dtss rerun w@1 --set stage=prod --wait 2>&1 | grep keeps; sort log | xargs", "prod prod test\n");
+}
+END_TEST
+
+START_TEST(an_active_run_is_mentioned_by_a_rerun_and_a_deployment)
+{
+	cluster_write(&c, "w.yaml",
+		      "schedule: {on_signal: s, max_active_runs: 1}\ntasks:\n  a: " AWAIT_GO
+		      "\n  b: {after: a, run: echo old >>log}\n");
+	expect("touch go; echo cwd: $PWD >>w.yaml; dtss apply w.yaml >&2; "
+	       "dtss wait $(dtss schedule fire w); rm go log; dtss schedule fire w",
+	       "w@3\n");
+	exits("sed -i s/old/new/ w.yaml; dtss apply w.yaml", 0, "1 active run keeps the old definition");
+	expect("dtss rerun w@1 --latest --wait >/dev/null 2>err & " UNTIL(
+		       "grep -qs queued err") "dtss cancel w@3 >&2; dtss wait w@3; touch go; wait; grep queued err",
+	       "dtss: run w@1 is queued until the schedule's earlier runs have finished\n");
+	expect("dtss rerun w@3 --latest --wait; xargs <log", "w@3\nnew new\n");
+}
+END_TEST
+
 START_TEST(wait_reports_a_run_whose_failed_task_was_removed)
 {
 	cluster_write(&c, "w.yaml", "tasks:\n  a: 'false'\n  b: 'true'\n");
@@ -506,6 +535,8 @@ Suite *suite_story_cli_runs(void)
 	tcase_add_test(tcase, a_rerun_selects_a_task_or_the_failed_ones_with_their_dependents);
 	tcase_add_loop_test(tcase, a_marked_task_does_not_run_and_its_dependents_do, 0, 2);
 	tcase_add_test(tcase, a_skipped_task_can_be_marked);
+	tcase_add_test(tcase, a_rerun_names_the_overrides_that_it_keeps);
+	tcase_add_test(tcase, an_active_run_is_mentioned_by_a_rerun_and_a_deployment);
 	tcase_add_test(tcase, wait_reports_a_run_whose_failed_task_was_removed);
 	tcase_add_test(tcase, wait_expects_no_retry_of_a_branch_that_was_not_taken);
 	tcase_add_test(tcase, a_mark_that_is_refused_changes_nothing);

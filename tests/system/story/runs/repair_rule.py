@@ -210,7 +210,9 @@ def one_line_names_the_tasks_that_keep_their_results():
     same(notices("--failed", "--set", "count=3"),
          ["extract and 2 other tasks keep their results", "rerunning 1 task in 1 run"])
     site.ran()
-    same(notices("--task", "extract")[:-1], ["parts keeps its result"])
+    *kept, _, override = notices("--task", "extract")
+    same(kept, ["parts keeps its result"])
+    has(override, "keeps its earlier --set value of count")
 
 
 def a_renamed_task_is_the_same_task():
