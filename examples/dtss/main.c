@@ -302,6 +302,11 @@ static int run_command(struct cli *cli)
 	return indices_filter(cli) == 0 ? group_run_command(cli) : CLI_FAILED;
 }
 
+static int refused_status(const struct cli *cli)
+{
+	return cli->command->flags & COMMAND_WRAPS ? CLI_NOT_RUN : CLI_FAILED;
+}
+
 int main(int argc, char **argv)
 {
 	static const struct command_table table = { command_find, command_options, command_field };
@@ -310,7 +315,7 @@ int main(int argc, char **argv)
 			   .schedule = json_object(),
 			   .set = json_object(),
 			   .given = json_object() };
-	int status, at, rc;
+	int status, at, rc, each = 0;
 
 	if (!cli.task || !cli.schedule || !cli.set || !cli.given || curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK) {
 		say("out of memory");
@@ -321,8 +326,12 @@ int main(int argc, char **argv)
 	rc = at = parse_program(&cli, argc, argv);
 	if (at > 0)
 		rc = parse_command(&cli, argc - at, argv + at);
-	if (rc >= 0 && (platform_refuses(&cli) || each_read(&cli) != 0 || check_option_pairs(&cli) != 0))
-		return finish(&cli, cli.command->flags & COMMAND_WRAPS ? CLI_NOT_RUN : CLI_FAILED);
+	if (rc >= 0 && (platform_refuses(&cli) || (each = each_read(&cli)) < 0))
+		return finish(&cli, refused_status(&cli));
+	if (each == EACH_NOTHING)
+		return finish(&cli, CLI_OK);
+	if (rc >= 0 && check_option_pairs(&cli) != 0)
+		return finish(&cli, refused_status(&cli));
 	if (rc >= 0 && prepare(&cli) == 0)
 		return finish(&cli, run_command(&cli));
 	status = rc < 0 ? options_status(rc) : CLI_USAGE;

@@ -7,6 +7,7 @@
 #include <unistd.h>
 #include "common/os/libc.h"
 #include "common/saved.h"
+#include "dtss/client/refusal.h"
 #include "dtss/view/view.h"
 #include "dtss/workflow/reader.h"
 
@@ -131,10 +132,15 @@ int each_read(struct cli *cli)
 		read_input();
 		cli->no_input = 1;
 	}
-	if (items.problem.sentence[0] || items.count == 0) {
-		say("--each: %s", items.problem.sentence[0] ? items.problem.sentence : "standard input has no items");
+	if (items.problem.sentence[0]) {
+		say("--each: %s", items.problem.sentence);
 		return -1;
 	}
+	if (items.count == 0 && refuse_request(cli->task, DTSS_WARNING_NO_RESULT,
+					       "--each: standard input has no items; its writer may have failed") != 0)
+		return -1;
+	if (items.count == 0)
+		return EACH_NOTHING;
 	if (json_object_set_new(cli->task, "array", json_sprintf("0-%zu", items.count - 1)) != 0 ||
 	    json_object_set_new(cli->task, "items", json_stringn(items.text, items.len)) != 0)
 		return out_of_memory();
@@ -396,6 +402,70 @@ static int complete_base_names(json_t *task)
 											  wrap_in_shell(task, argv);
 }
 
+/* Returns 1 if the script expands a parameter whose name is one of these characters. In single quotes, $0 may be awk's. */
+static int expands_one_of(const char *script, const char *names)
+{
+	int quote = 0;
+
+	for (const char *at = script; *at; at++) {
+		if (quote != '\'' && *at == '$' && strspn(at + 1 + (at[1] == '{'), names) > 0)
+			return 1;
+		if (quote != '\'' && *at == '\\' && at[1])
+			at++;
+		else
+			quote = quote_after(quote, *at);
+	}
+	return 0;
+}
+
+/* The first argument after a script is $0, as users of xargs know, but the item is to be $1. */
+static int append_item(json_t *task, json_t *argv)
+{
+	const char *script = json_string_value(json_array_get(argv, json_array_size(argv) - 1));
+	const int follows_script = ends_with_script(task);
+
+	if (follows_script && script && expands_one_of(script, "0") && !expands_one_of(script, "1@*") &&
+	    refuse_request(task, DTSS_WARNING_MISPLACED_ARGUMENT,
+			   "--each: the script reads $0, which is \"sh\"; write $1 for the item") != 0)
+		return -1;
+	if (follows_script && json_array_append_new(argv, json_string("sh")) != 0)
+		return out_of_memory();
+	return json_array_append_new(argv, json_string("{}")) == 0 ? 0 : out_of_memory();
+}
+
+/* With a {} for the item, a count in the pattern of grep, as in a{1}, is no placeholder. */
+static int check_foreign_placeholders(const json_t *task, const json_t *argv)
+{
+	const char *program = json_string_value(json_array_get(argv, 0));
+
+	if (program && strcmp(path_last_part(program), "grep") == 0 && json_lists(task, "argv", "{}"))
+		return 0;
+	for (size_t i = 0; i < json_array_size(argv); i++) {
+		const char *word = json_string_value(json_array_get(argv, i));
+
+		if (has_foreign_placeholder(word))
+			return refuse_request(
+				task, DTSS_WARNING_LITERAL_VALUE,
+				"--each has only the placeholders {}, {.}, {/} and {/.}, so it cannot complete \"%.64s\"",
+				word);
+	}
+	return 0;
+}
+
+/* The scheduler refuses every {} in a script, but its message does not help with the one that find is to get. */
+static int check_find(const json_t *task, const json_t *argv)
+{
+	const size_t position = script_position(argv);
+	const char *script = position > 0 ? json_string_value(json_array_get(argv, position)) : "";
+	const char *action = strstr(script, " -exec");
+
+	if (!action || !strstr(action, "{}"))
+		return 0;
+	return refuse_request(task, REFUSE_ALWAYS,
+			      "--each would replace the {} of find -exec, and run the item as code; "
+			      "in the script, write \\{\\} for find's placeholder and \"$1\" for the item");
+}
+
 int each_complete(json_t *task)
 {
 	json_t *argv = json_object_get(task, "argv"), *value;
@@ -409,17 +479,12 @@ int each_complete(json_t *task)
 
 		uses_item |= has_placeholder(word) || strstr(word, "DTSS_ITEM");
 		uses_base |= has_base_placeholder(word);
-		if (has_foreign_placeholder(word)) {
-			say("--each has only the placeholders {}, {.}, {/} and {/.}, so it cannot complete \"%.64s\"",
-			    word);
-			return -1;
-		}
 	}
+	if (check_foreign_placeholders(task, argv) != 0 || check_find(task, argv) != 0)
+		return -1;
 	if (uses_base)
 		return complete_base_names(task);
-	/* The first argument after a script is $0, but the item is to be $1. */
-	if (!uses_item && ((ends_with_script(task) && json_array_append_new(argv, json_string("sh")) != 0) ||
-			   json_array_append_new(argv, json_string("{}")) != 0))
-		return out_of_memory();
+	if (!uses_item && append_item(task, argv) != 0)
+		return -1;
 	return check_items(task) != 0 ? -1 : check_other_code(argv);
 }

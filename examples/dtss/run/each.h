@@ -12,7 +12,8 @@ const char *each_set(const struct option_arg *arg);
 int each_take(const struct cli *cli, char **words);
 /* Returns the option that follows the latest item in words, if a glob may have produced it from a file name; or NULL. */
 const char *each_misread_file(char **words, int count);
-/* Call after parsing the command line. Reads and checks the items, if there are any. Returns 0 or -1. */
+#define EACH_NOTHING 1 /* The list is empty and the user allows that, so the command has nothing to do. */
+/* Call after parsing the command line. Reads and checks the items, if there are any. Returns 0, -1 or EACH_NOTHING. */
 int each_read(struct cli *cli);
 /* Call once the task has its command. Checks the placeholders, and adds one if necessary. Returns 0 or -1. */
 int each_complete(json_t *task);

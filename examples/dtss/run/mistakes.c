@@ -2,6 +2,7 @@
 #include "dtss/run/mistakes.h"
 
 #include <errno.h>
+#include <glob.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -269,6 +270,33 @@ static int is_workflow_file(const char *word)
 	return is_listed(" .yaml .yml ", type, strlen(type)) && !is_file(word, X_OK);
 }
 
+static int matches_files(const char *pattern)
+{
+	glob_t found = { 0 };
+	const int matches = glob(pattern, GLOB_NOSORT, NULL, &found) == 0;
+
+	globfree(&found);
+	return matches;
+}
+
+/* A shell also passes on an unquoted pattern that matches nothing. That is harmless, unless a schedule repeats the command. */
+static int check_unexpanded(const struct cli *cli, char **words, int count)
+{
+	const json_t *argv = json_object_get(cli->task, "argv");
+	const int is_schedule = strncmp(cli->command->name, "schedule ", strlen("schedule ")) == 0;
+
+	for (size_t i = 1; i < (size_t)count; i++) {
+		const int is_pattern = habits_is_wildcard(argv, i) && (is_schedule || matches_files(words[i]));
+
+		if ((is_pattern || habits_is_substitution(argv, i)) && access(words[i], F_OK) != 0)
+			return refuse_request(cli->task, DTSS_WARNING_LITERAL_VALUE,
+					      HABITS_UNEXPANDED
+					      "quote the whole command instead, as in: sh -c '%.40s ...'",
+					      words[i], words[0]);
+	}
+	return 0;
+}
+
 int mistakes_check(const struct cli *cli, char **words, int count)
 {
 	/* In a container, the words may be the arguments of an entrypoint. */
@@ -314,7 +342,7 @@ int mistakes_check(const struct cli *cli, char **words, int count)
 	if (!json_object_get(cli->given, "--") &&
 	    (check_pattern(cli, words, count, end) != 0 || check_late_option(cli, words, count, end) != 0))
 		return -1;
-	return check_directives(cli, words, count);
+	return check_unexpanded(cli, words, count) != 0 ? -1 : check_directives(cli, words, count);
 }
 
 /* Returns the directory in which the task runs, or NULL if this machine cannot see it. */

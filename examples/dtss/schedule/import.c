@@ -12,8 +12,10 @@
 #include <unistd.h>
 #include "common/saved.h"
 #include "common/zoneinfo.h"
+#include "dtss/output/warn.h"
 #include "dtss/run/mistakes.h"
 #include "dtss/schedule/schedules.h"
+#include "dtss/workflow/reader.h"
 #include "dtss/view/schedule.h"
 
 /*
@@ -164,6 +166,15 @@ static json_t *define(struct import *im, const struct crontab_line *line, const 
 	return schedule;
 }
 
+/* The line runs as it did under cron, so the warning gets only "allow" and never refuses it. */
+static void warn_of_pipe(const struct import *im, const struct crontab_line *line)
+{
+	json_t *policy = json_pack("{s:O*}", "allow", json_object_get(im->cli->task, "allow"));
+
+	(void)warn_request(policy, DTSS_WARNING_UNCHECKED_COMMAND, "line %zu: " SCRIPT_UNCHECKED_PIPE, line->number);
+	json_decref(policy);
+}
+
 static void take_job(struct import *im, const struct crontab_line *line, const char *zone)
 {
 	int single;
@@ -192,6 +203,8 @@ static void take_job(struct import *im, const struct crontab_line *line, const c
 		    line->number);
 	im->errors += import_check_line(im, line, command, &facts) != 0;
 	im->errors += mistakes_check_programs(im->cli->task, json_object_get(job.schedule, "task"), 1) != 0;
+	if (script_has_unchecked_pipe(command))
+		warn_of_pipe(im, line);
 	name_job(im, line, facts.program, &job);
 	check_job(im, line, job.schedule);
 	im->jobs[im->count++] = job;

@@ -26,6 +26,7 @@
 #include "dtss/spec/needs.h"
 #include "dtss/view/schedule.h"
 #include "dtss/view/view.h"
+#include "dtss/workflow/reader.h"
 
 /* dtss schedule add, and dtss signal. */
 #define ON_LEN (sizeof DTSS_TAG_ON - 1)
@@ -121,12 +122,26 @@ int schedule_warn(const struct cli *cli, const json_t *schedule, int is_stored)
 	return rc < 0 ? -1 : 0;
 }
 
+/* Returns 1 if the command line has a script, such as that of sh -c, which can hide a failure in a pipe. */
+static int gives_unchecked_pipe(const struct cli *cli)
+{
+	const json_t *argv = json_object_get(cli->task, "argv");
+	const size_t position = script_position(argv);
+
+	return position > 0 && !json_lists(cli->task, "argv", "pipefail") &&
+	       script_has_unchecked_pipe(json_string_value(json_array_get(argv, position)));
+}
+
 /* The name alone, for scripts; people are told how it was understood. */
 void schedule_told(const struct cli *cli, const json_t *schedule)
 {
 	char words[SENTENCE_MAX], next[32];
 
 	(void)schedule_warn(cli, schedule, 1);
+	/* This check comes after the schedule is stored, because earlier releases accepted such a strict schedule. */
+	if (gives_unchecked_pipe(cli))
+		(void)warn_request(json_object_get(schedule, "task"), DTSS_WARNING_UNCHECKED_COMMAND,
+				   SCRIPT_UNCHECKED_PIPE);
 	if (cli->json) {
 		print_json(schedule);
 		return;

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "common/os/libc.h"
 
 /* Refusals of text that is valid here, but means something else in other workflow tools. */
 
@@ -118,6 +119,39 @@ static void check_variables(struct workflow *w, const struct node *n)
 			workflow_refuse(w, n, DTSS_WARNING_LITERAL_VALUE,
 					"$%.*s stays literal here, because no shell reads this value", (int)len, name);
 	}
+}
+
+static int runs_one_of(const json_t *argv, const char *const *programs)
+{
+	const char *name = path_last_part(json_string_value(json_array_get(argv, 0)));
+
+	return is_one_of(programs, name, strlen(name));
+}
+
+/* After a space, the text may be a script, as in tar -I 'zstd -T$(nproc)'. */
+int habits_is_substitution(const json_t *argv, size_t i)
+{
+	static const char *const file_tools[] = { "cp", "gzip", "install", "ln",    "mkdir", "mv", "pg_dump",
+						  "rm", "tar",  "tee",     "touch", "zip",   NULL };
+	const char *word = json_string_value(json_array_get(argv, i)), *start = strstr(word, "$(");
+
+	return start && start < word + strcspn(word, " ") && strchr(start, ')') && runs_one_of(argv, file_tools);
+}
+
+/* Other programs expand a pattern themselves, or fail because there is no such file. */
+int habits_is_wildcard(const json_t *argv, size_t i)
+{
+	static const char *const removers[] = { "rm", NULL };
+	int is_forced = 0;
+
+	if (!strchr(json_string_value(json_array_get(argv, i)), '*') || !runs_one_of(argv, removers))
+		return 0;
+	for (size_t k = 1; k < json_array_size(argv); k++) {
+		const char *word = json_string_value(json_array_get(argv, k));
+
+		is_forced |= strcmp(word, "--force") == 0 || (word[0] == '-' && word[1] != '-' && strchr(word, 'f'));
+	}
+	return is_forced;
 }
 
 void habits_check_text(struct workflow *w, const struct node *n, enum text_use use)

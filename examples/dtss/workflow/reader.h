@@ -62,6 +62,11 @@ int parameters_export(const struct workflow *w, const struct node *at, json_t *t
 /* habits.c: checks a scalar, and the indices of an array. */
 void habits_check_text(struct workflow *w, const struct node *n, enum text_use use);
 void habits_check_array(struct workflow *w, const struct node *n, const char *indices);
+/* Each returns 1 if argument i of the command needs a shell, because the program would silently take it as a file name. */
+int habits_is_substitution(const json_t *argv, size_t i);
+int habits_is_wildcard(const json_t *argv, size_t i);
+/* The refusal of such an argument, which is the operand of this format. */
+#define HABITS_UNEXPANDED "\"%.64s\" stays literal, because no shell reads the command; "
 
 /*
  * trigger.c: gives the tasks the variables of a schedule's run, and notes a mistake for each that is needed but has no value.
@@ -71,6 +76,11 @@ int trigger_supply(struct workflow *w, int inherits);
 
 /* script.c: returns the position of the script in a command such as [sh, -c, SCRIPT], or 0. */
 size_t script_position(const json_t *argv);
+/* Returns 1 if a shell without pipefail would ignore the failure of a command in one of the script's pipes. */
+int script_has_unchecked_pipe(const char *script);
+/* The warning about such a script. */
+#define SCRIPT_UNCHECKED_PIPE                                                                                          \
+	"a pipe has the status of its last command, even if another one fails; run the script with bash -eo pipefail -c"
 /* Returns the words of a command line that has no quotes. */
 json_t *script_words(const char *text, size_t len);
 /* Returns the command that runs a script. shell may be NULL. */

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "common/names.h"
+#include "common/shell/parse.h"
 #include "common/text.h"
 
 /* Turns a script into a command. The script's first line decides, then "shell", and otherwise /bin/sh runs it. */
@@ -53,6 +54,33 @@ size_t script_position(const json_t *argv)
 		}
 	}
 	return 0;
+}
+
+/* Returns 1 if the part writes to a pipe, and its failure would matter. */
+static int is_fallible_writer(const char *script, const struct shell_part *part)
+{
+	static const char *const harmless[] = { "echo", "printf", "yes" };
+	const int is_question = part->reader == SHELL_READER_GREP && part->decides_branch;
+	const char *command = script + part->start;
+	char program[16];
+
+	if ((part->kind != SHELL_WRITER && part->kind != SHELL_LIST_WRITER) || part->reader == SHELL_READER_IGNORED ||
+	    is_question)
+		return 0;
+	snprintf(program, sizeof program, "%.*s", (int)strcspn(command, BLANKS "|"), command);
+	return !names_include(harmless, sizeof harmless / sizeof harmless[0], base_name(program));
+}
+
+int script_has_unchecked_pipe(const char *script)
+{
+	struct shell_parts parts = { 0 };
+	int found = 0;
+
+	if (!strstr(script, "pipefail") && shell_parse(script, &parts) == 0)
+		for (size_t i = 0; i < parts.count; i++)
+			found |= is_fallible_writer(script, &parts.items[i]);
+	free(parts.items);
+	return found;
 }
 
 json_t *script_words(const char *text, size_t len)

@@ -384,6 +384,11 @@ static json_t *argv_of(struct workflow *w, const struct node *list)
 	for (size_t i = 0; i < list->count; i++)
 		json_array_append_new(argv, json_string(list->items[i]->text));
 	script = script_position(argv);
+	for (size_t i = 1; i < json_array_size(argv); i++)
+		if (habits_is_substitution(argv, i) || habits_is_wildcard(argv, i))
+			workflow_refuse(w, list->items[i], DTSS_WARNING_LITERAL_VALUE,
+					HABITS_UNEXPANDED "write a script instead of a list, or use sh -c",
+					list->items[i]->text);
 	json_array_clear(argv);
 	for (size_t i = 0; argv && i < list->count; i++)
 		argv = append(argv, word_of(w, list->items[i], i > 0 && i == script));

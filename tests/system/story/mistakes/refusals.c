@@ -9,6 +9,7 @@ static const char *const scenarios[] = {
 	"mistaken_commands_run_nothing",           "mistaken_workflows_run_nothing",
 	"a_sum_counts_each_result_once",           "a_scheduled_workflow_runs_for_the_present",
 	"the_variable_of_a_trigger_needs_a_value", "repetitions_are_not_refused",
+	"file_tools_get_no_unexpanded_names",
 };
 
 START_TEST(the_scenario_passes)

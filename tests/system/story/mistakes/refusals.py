@@ -53,6 +53,26 @@ def mistaken_commands_run_nothing() -> None:
         same(cleanup.shell(f"dtss submit --hold {arguments}").stderr, "")
 
 
+def file_tools_get_no_unexpanded_names() -> None:
+    server = connect()
+    cleanup.shell("mkdir bk; touch notes bk/a.tmp")
+    for command in "tar czf 'bk/p-$(date +%F).tgz' notes", "rm -f 'bk/*.tmp'", "/bin/rm -rf x 'bk/*'":
+        for verb in "schedule add p --every 1d", "submit --wait":
+            refused(f"dtss {verb} -- {command}", "stays literal", "sh -c", "--allow literal_value")
+    refused("dtss schedule add p --every 1d -- rm --force 'bk/*.later'", "sh -c")
+    for argv in ["rm", "-f", "bk/*.tmp"], ["cp", "notes", "bk/$(date)"]:
+        write(tasks={"a": argv})
+        refused("dtss submit --wait -f w.json", "w.json:1: ", "sh -c")
+    same((server.dtss("ls"), server.dtss("schedule", "ls"), os.listdir("bk")), ("", "", ["a.tmp"]))
+    for command in ("rm -f bk/*.none", "find bk -name '*.tmp' -delete", "tar cf t --exclude '*.o' notes",
+                    "tar -I 'gzip -$(echo 1)' -cf t notes", "sh -c 'touch bk/$(echo b)'", "env echo '$(date)'"):
+        same(cleanup.shell(f"dtss submit --wait -- {command}").stderr, "")
+    cleanup.shell("dtss submit --wait --allow literal_value -- touch 'bk/$(c)' 'bk/d*'")
+    same(sorted(os.listdir("bk")), ["$(c)", "b", "d*"])
+    cleanup.shell("dtss submit --wait -- rm -f bk/[\\$d]*")
+    same(os.listdir("bk"), ["b"])
+
+
 def mistaken_workflows_run_nothing() -> None:
     server = connect()
     log = "echo $db >>ran"

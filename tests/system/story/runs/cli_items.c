@@ -29,6 +29,23 @@ START_TEST(an_item_stays_one_argument)
 }
 END_TEST
 
+START_TEST(the_habits_of_xargs_work_or_name_their_fix)
+{
+	expect_error("echo af >a; dtss run --each a -- bash -c 'cat \"$0\" | gzip >\"$0.gz\"'",
+		     "write $1 for the item");
+	expect_error("dtss run --each a -- sh -c 'awk '\\''{ print $1 }'\\'' \"${0}\"'", "write $1 for the item");
+	expect_error("dtss run --each a -- sh -c 'find . -name \"$1\" -exec cat {} +'", "write \\{\\}");
+	expect_error("dtss run --each - -- cat </dev/null", "--allow no_result");
+	prints("dtss run --allow no_result --each - -- cat </dev/null && dtss ls && test ! -e sh.gz", "");
+	prints("dtss run --each a -- sh -c 'echo $0 $1'", "sh a\n");
+	prints("dtss run --each a -- sh -c 'cat \"$0\"' {}", "af\n");
+	prints("dtss run --each a -- sh -c 'for f; do awk '\\''{ print $0 }'\\'' $f; done'", "af\n");
+	prints("dtss run --each a -- sh -c 'find . -maxdepth 1 -name \"$1\" -exec cat \\{\\} +'", "af\n");
+	prints("dtss run --each a -- grep -E 'a{1}f' {}", "af\n");
+	prints("dtss run --allow literal_value --each a -- sed -E 's/a{1}/o/'", "of\n");
+}
+END_TEST
+
 START_TEST(mistakes_submit_nothing)
 {
 	static const char *const cases[][2] = {
@@ -165,6 +182,7 @@ Suite *suite_story_cli_items(void)
 	tcase_set_timeout(t, 60);
 	tcase_add_checked_fixture(t, cli_setup_short_grace, cli_teardown);
 	tcase_add_test(t, an_item_stays_one_argument);
+	tcase_add_test(t, the_habits_of_xargs_work_or_name_their_fix);
 	tcase_add_test(t, mistakes_submit_nothing);
 	tcase_add_test(t, retries_keep_their_items_after_a_restart);
 	tcase_add_test(t, run_prints_whole_outputs_in_order);

@@ -29,6 +29,21 @@ def ctrl_c_stops_the_other_commands():
     same(server.call("/tasks/1")["state"], "running")
 
 
+def a_schedule_with_an_unchecked_pipe_warns():
+    connect()
+    script = "'tar cf - missing | gzip >b.tgz'"
+    for command in ("add a --every 1d", "add b --every 1d --strict", "edit b"):
+        has(err(f"dtss schedule {command} -- sh -c {script}"), "warning: a pipe has", "bash -eo pipefail -c\n")
+    for command in ("edit a --timeout 1h", f"add c --every 1d --allow unchecked_command -- sh -c {script}",
+                    f"edit c -- sh -c {script}", "edit a -- sh -c 'echo a | gzip >a.gz && ls'",
+                    "edit a -- sh -c 'ps | grep -q x || echo \"a|b\"'", f"edit a -- bash -eo pipefail -c {script}"):
+        same((command, err(f"dtss schedule {command}")), (command, ""))
+    err("dtss wait $(dtss schedule fire a)", 1)
+    cleanup.write("tab", f"@yearly ls | gzip >a\n@yearly echo a | gzip >a\n@yearly bash -eo pipefail -c {script}\n")
+    same(re.findall(r"warning: line (\d): a pipe has", err("dtss schedule import --tz UTC tab")), ["1"])
+    same("a pipe has" in err("dtss schedule import --tz UTC --allow unchecked_command tab"), False)
+
+
 def a_loop_over_a_pipe_does_not_warn():
     connect()
     cleanup.write("list", "a\nb\nc\n")

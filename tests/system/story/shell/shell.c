@@ -16,6 +16,7 @@ static const char *const scenarios[] = {
 	"default_shell.py each_way_to_submit_checks",
 	"default_shell.py other_scripts_keep_their_shell",
 	"advice.py ctrl_c_stops_the_other_commands",
+	"advice.py a_schedule_with_an_unchecked_pipe_warns",
 	"advice.py a_loop_over_a_pipe_does_not_warn",
 	"advice.py an_empty_log_names_buffering",
 	"advice.py a_killed_service_warns",
