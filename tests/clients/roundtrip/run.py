@@ -9,6 +9,7 @@ import random
 import tempfile
 import time
 from contextlib import contextmanager
+from datetime import datetime
 from functools import partial
 from urllib.parse import quote
 
@@ -129,6 +130,9 @@ class Run:
         r = self.r
         if isinstance(writer, interfaces.Python) and task.keys() & {"not_before", "delay_ms"}:
             task.pop("start_deadline_ms", None)  # Python rejects a job that would expire before its start time.
+        takes_no_header = "image" in task or len(task.get("headers", ())) == 32
+        if isinstance(writer, interfaces.InTransaction) and "key" in task and takes_no_header:
+            task.pop("start_deadline_ms", None)  # Python rejects it, because the expiry would need a header.
         if task["queue"] == "spread":
             return
         others = {id: other for id, other in self.tasks.items()
@@ -206,7 +210,13 @@ class Run:
             before_ns, id, after_ns = time.time_ns(), (send or writer.submit)(task), time.time_ns()
             assert id not in self.tasks, f"the ID {id} was issued twice"
             (_, _, stored), = self.http.get([id])
+            has_keyed_deadline = task.keys() >= {"key", "start_deadline_ms"} and "unique" not in task
             task = completed(writer, task, stored)
+            if has_keyed_deadline and isinstance(writer, interfaces.InTransaction):  # A header fixes its expiry.
+                expires = stored["headers"]["dtss-expires"]
+                start_s = datetime.fromisoformat(expires).timestamp() - task["start_deadline_ms"] / 1000
+                assert before_ns / 10 ** 9 - 0.001 <= start_s <= after_ns / 10 ** 9, f"the job expires at {expires}"
+                task["headers"] = {**task.get("headers", {}), "dtss-expires": expires}
             if "delay_ms" in task:
                 start_ns = stored["not_before"] - task.pop("delay_ms") * 10 ** 6
                 # The scheduler reads its clock once per turn, and may have done so before the request arrived.
