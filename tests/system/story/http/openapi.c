@@ -578,6 +578,7 @@ static void call_file_routes(struct described *d, struct http_reply *reply, cons
 	char text[256], task[64], agent[64];
 
 	described_call(d, reply, run, "GET", "/api/v2/files?bytes=4&upload=1", NULL);
+	described_call(d, reply, run, "GET", "/api/v2/files?bytes=4&undeclared=1", NULL);
 	described_call(d, reply, run, "POST", "/api/v2/files/blocks/" BLOCK, "text");
 	described_call(d, reply, run, "GET", "/api/v2/files/blocks/" BLOCK, NULL);
 	described_send(d, reply, run, "POST", "/api/v2/files/uploads", manifest, sizeof manifest);
