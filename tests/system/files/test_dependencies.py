@@ -101,11 +101,16 @@ def test_each_stays_paired_when_one_index_is_retried(api, tmp_path):
 def test_each_passes_on_only_the_files_of_the_same_item(api):
     first, second = (api.submit(f"printf '%s\\n' {items} >$DTSS_RESULT", hold=True) for items in ("x y", "x z"))
     lead = api.submit("echo $DTSS_ITEM >data", array="0-9999", after=[first], after_when=["items"], artifacts=["data"])
-    each = api.submit(SHOW, array="0-9999", after=[second, lead], after_when=["items", "each"])
+    paired = {"array": "0-9999", "after": [second, lead], "after_when": ["items", "each"]}
+    each, allowed = api.submit(SHOW, **paired), api.submit(SHOW, **paired, allow=["item_mismatch"])
     for source in first, second:
         api.post(f"/tasks/{source}/release")
-    api.wait(each)
-    assert [received(api, each + 1 + i) for i in (0, 1)] == [["0/data:x"], []]
+    api.wait(each, "failed")
+    assert received(api, each + 1) == ["0/data:x"]
+    api.wait(each + 2, "failed")
+    assert api.output(each + 2) == "" and "the same indices or items" in api.output(each + 2, "stderr")
+    api.wait(allowed)
+    assert [received(api, allowed + 1 + i) for i in (0, 1)] == [["0/data:x"], []]
 
 
 def test_an_array_with_too_many_indices(api):
