@@ -10,16 +10,11 @@ import pytest
 
 from harness import BUILD, until
 from installation import MIB, Client, Installation, manifest
-from storages import Directory
+from storages import Directory, Storage
 from test_access import attempt_path
 from test_contents import replace_manifest, tree
 
 DAY_S = 86400
-
-
-@pytest.fixture
-def storage(directory: Directory) -> Directory:
-    return directory
 
 
 def stored(api: Client, task: int) -> List[str]:
@@ -39,6 +34,7 @@ def assert_kept(api: Client, task: int, expected: Dict[str, str]) -> None:
     assert tree(path) == expected and path.stat().st_mode & 0o077 == 0
 
 
+@pytest.mark.on_both
 def test_new_and_changed_files_are_stored(api: Client, site: Installation) -> None:
     for name in "same", "changed":
         (site.path / name).write_text("in\n")
@@ -78,7 +74,7 @@ def test_they_reach_neither_a_dependent_nor_a_retry(api: Client) -> None:
     assert api.output(retry) == ""
 
 
-def test_only_the_owner_can_fetch_them(site: Installation, storage: Directory) -> None:
+def test_only_the_owner_can_fetch_them(site: Installation, storage: Storage) -> None:
     site.secure()
     admin = Client(site.scheduler(storage).start())
     worker, alice = admin.user("worker", "worker"), admin.user("alice", "submitter")
@@ -93,7 +89,7 @@ def test_only_the_owner_can_fetch_them(site: Installation, storage: Directory) -
 
 
 def test_dot_files_are_refused_by_the_scheduler_and_the_client(api: Client, site: Installation,
-                                                               storage: Directory) -> None:
+                                                               storage: Storage) -> None:
     done = api.run("touch out")
     replace_manifest(storage, "task-", manifest("x 0 .git/hooks/pre-commit", "f 0 out"))
     assert "dot file" in api.dtss("artifacts", done, "--to", ".", status=1) and not (site.path / ".git").exists()
@@ -123,7 +119,7 @@ def test_other_files_stay_on_the_worker(api: Client) -> None:
     assert "the worker keeps files" in api.dtss("artifacts", array)
 
 
-def test_the_files_of_a_task_with_secrets_do_not_leave_the_worker(site: Installation, storage: Directory) -> None:
+def test_the_files_of_a_task_with_secrets_do_not_leave_the_worker(site: Installation, storage: Storage) -> None:
     secrets = site.path / "secrets"
     secrets.mkdir(0o700)
     (secrets / "dtss.default.KEY").touch(0o600)
@@ -138,17 +134,18 @@ def test_the_files_of_a_task_with_secrets_do_not_leave_the_worker(site: Installa
     api.post(f"/tasks/{running}/cancel")
 
 
-def test_a_task_does_not_wait_for_the_storage(site: Installation, storage: Directory) -> None:
-    api = site.serve(storage, f"files_bytes_max = {MIB}\n")
+def test_a_task_does_not_wait_for_the_storage(site: Installation, directory: Directory) -> None:
+    api = site.serve(directory, f"files_bytes_max = {MIB}\n")
     assert_kept(api, api.run("printf %800000s >wide"), {"wide": " " * 800000})
     api.produce(b"x")
-    os.rename(storage.location, site.path / "unmounted")
+    os.rename(directory.location, site.path / "unmounted")
     task = api.run("echo 1 >out")
-    os.rename(site.path / "unmounted", storage.location)
+    os.rename(site.path / "unmounted", directory.location)
     assert_kept(api, task, {"out": "1\n"})
 
 
-def test_they_are_evicted_first_and_the_oldest_first(site: Installation, storage: Directory) -> None:
+@pytest.mark.on_both
+def test_they_are_evicted_first_and_the_oldest_first(site: Installation, storage: Storage) -> None:
     api = site.serve(storage, f"files_bytes_max = {MIB}\n")
     declared = api.produce(b"declared")
     oldest, newest = [api.run(f"head -c {size} /dev/urandom >data") for size in (500000, 200000)]
@@ -160,7 +157,7 @@ def test_they_are_evicted_first_and_the_oldest_first(site: Installation, storage
     assert len(api.artifact(newest)) == 200000 and api.artifact(declared) == b"declared"
 
 
-def test_the_worker_keeps_them_for_a_week_within_its_limit(site: Installation, storage: Directory) -> None:
+def test_the_worker_keeps_them_for_a_week_within_its_limit(site: Installation, storage: Storage) -> None:
     api = Client(site.scheduler(storage).start())
     site.agent([api.member], "worker", "--kept-size", "1M")
 
