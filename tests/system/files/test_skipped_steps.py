@@ -56,7 +56,9 @@ def test_a_step_is_not_skipped_without_its_temporary_files(api: Client) -> None:
 def test_a_step_of_release_0_9_with_redirected_output_is_not_skipped(api: Client, site: Installation) -> None:
     (site.path / "older.py").write_text("""import os, socket
 s = socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET)
-s.connect(os.environ["DTSS_STEPS"])
+directory, name = os.path.split(os.environ["DTSS_STEPS"])
+os.chdir(directory)  # The whole path can be too long for a socket address.
+s.connect(name)
 for request in b"?dump", b"+dtss: this step was skipped, and its output had not been recorded\\n":
     s.send(request)
     s.recv(99)
