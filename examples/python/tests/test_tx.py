@@ -187,7 +187,9 @@ def test_a_step_that_leaves_its_job_uncommitted_raises(shop, commits, options):
     assert commits or "commit inside the step" in job.info().error
 
 
-def test_a_chain_on_a_unique_job_warns(shop):
+def test_a_chain_on_a_unique_job_is_refused(shop):
     _, echo, db = shop
-    with pytest.warns(dtss.DtssWarning, match="may be running already"):
-        echo.submit(echo.options(unique=True).submit(1, tx=db), tx=db)
+    unique = echo.options(unique=True).submit(1, tx=db)
+    with pytest.raises(dtss.Refused, match="may be running already"):
+        echo.submit(unique, tx=db)
+    echo.options(allow=["doubtful_dependency"]).submit(unique, tx=db)
