@@ -306,7 +306,7 @@ def prune(r, task):
                 task.pop(loser, None)
     while lacking := [name for name, needed in NEEDS.items() if name in task and needed not in task]:
         del task[lacking[0]]
-    if "strict" in task and "argv" in task:  # dtss(1) refuses a program name that looks like a shell command.
+    if "argv" in task:  # dtss(1) refuses a program name that looks like a shell command.
         task["argv"] = [task["argv"][0].translate(str.maketrans(" &;", "___")), *task["argv"][1:]]
     if "argv" in task and task["argv"][0].find("/") > 0:  # dtss(1) refuses a relative program that does not exist.
         task["argv"] = ["/" + task["argv"][0], *task["argv"][1:]]
