@@ -272,7 +272,7 @@ END_TEST
 
 static int is_absent_from_sql(const struct json_field *field)
 {
-	if (strcmp(field->name, "owner_rights") == 0)
+	if (strcmp(field->name, "owner_rights") == 0 || strcmp(field->name, "queue_default") == 0)
 		return 1;
 	return (field->flags & JSON_CALLED) && strcmp(field->name, "one_output") != 0;
 }
