@@ -145,6 +145,24 @@ static void key_not_merged(struct sim *s, uint64_t id)
 		sim_violate(s, "S2", "a unique task became a singleton without a reason", id, t->job);
 }
 
+/* A retry keeps the start time of its first try, so it overtakes a newer task of its job that is still waiting for its own. */
+static void key_retry_overtakes(struct sim *s, uint64_t id)
+{
+	const struct judge_task *t = judge_task(s, id);
+
+	for (const struct judge_key *k = s->judge.keys; t->job && k < s->judge.keys + s->judge.key_count; k++) {
+		struct judge_task *old = k->task ? judge_task(s, k->task) : NULL;
+		int has_later_delay;
+
+		if (!old || old->job != t->job || old->state != DTSS_TASK_DELAYED || old->fence)
+			continue;
+		has_later_delay = !t->singleton && k->task > t->retry_of && !old->retry_of &&
+				  old->wait_ns > KEY_SLACK_NS;
+		if (has_later_delay || key_starts_later(s, old, t))
+			old->overtaken_by = id;
+	}
+}
+
 void judge_key_merged(struct sim *s, uint64_t id, int64_t wall_ns)
 {
 	const struct judge_task *t = judge_task(s, id);
@@ -184,6 +202,8 @@ void judge_key_begin(struct sim *s, uint64_t id)
 	}
 	if (t->unique && !t->retry_of)
 		key_not_merged(s, id);
+	else if (t->unique)
+		key_retry_overtakes(s, id);
 	for (i = 0; i < j->key_count && j->keys[i].task; i++)
 		;
 	DTSS_ASSERT(i < JUDGE_KEYS_MAX);
