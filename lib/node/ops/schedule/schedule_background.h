@@ -12,7 +12,7 @@
 
 /* Call when the schedules have been loaded. */
 void schedule_background_load(struct dtss_node *n);
-/* Call before def is stored in place of old, which may be NULL. Returns 0 or an engine error. */
+/* Call after def was written in place of old, which may be NULL. Returns 0 or an engine error. */
 int schedule_background_put(struct dtss_node *n, struct dtss_time now, const struct dtss_schedule *def,
 			    const struct dtss_schedule *old);
 /* Call after the schedule of this name was removed or renamed. */

@@ -103,11 +103,11 @@ static int schedule_replace(struct dtss_node *n, struct dtss_time now, struct no
 	if (rc == 0)
 		rc = kept_rights_put_schedule(n, now, &made->plan.def, old != NULL ? &old->plan.def : NULL);
 	if (rc == 0)
-		rc = schedule_background_put(n, now, &made->plan.def, old != NULL ? &old->plan.def : NULL);
-	if (rc == 0)
 		rc = schedule_write(n, now, made, old != NULL && !renames);
 	if (rc != 0)
 		return rc;
+	/* P12: this value and the definition are stored together or not at all. */
+	n->torn |= schedule_background_put(n, now, &made->plan.def, old != NULL ? &old->plan.def : NULL) != 0;
 	if (renames) {
 		schedule_rename(n, now, old->plan.def.name, made->plan.def.name);
 		kept_rights_forget_schedule(n, now, old->plan.def.name);
