@@ -218,8 +218,8 @@ int schedule_each(struct dtss_node *n, struct dtss_time now, struct node_schedul
 	} else if (live != 0 && one->plan.def.overlap == DTSS_OVERLAP_SKIP &&
 		   one->each[each_at(one, number)].backlog != BACKLOG_NONE) {
 		schedule_run_delay(&run, one->each[each_at(one, number)].backlog);
-	} else if (live != 0 && one->each_in_order_ns == slots->each_ns) { /* It is a manual run. */
-		run.in_order = 1;
+	} else if (live != 0 && one->each_in_order_ns == slots->each_ns) {   /* It is a manual run. */
+		run.in_order = one->plan.def.overlap != DTSS_OVERLAP_CANCEL; /* Otherwise it replaces the task. */
 	}
 	if (run.in_order) {
 		one->each_has_backlog = 1;

@@ -205,6 +205,19 @@ START_TEST(a_refused_run_does_not_cancel_the_earlier_one)
 }
 END_TEST
 
+START_TEST(a_manual_run_cancels_the_earlier_one_as_a_regular_run_does)
+{
+	rig_open(&r);
+	beat("w");
+	schedule_with(DTSS_SCHEDULE_PUT, DTSS_OVERLAP_CANCEL);
+	ck_assert_uint_eq(an_hour_later().runs, 1);
+	ck_assert_uint_eq(schedule(DTSS_SCHEDULE_FIRE).runs, 2);
+	rig_step(&r);
+	ck_assert_uint_eq(rig_task_state(&r, (dtss_task_id){ 1 }), DTSS_TASK_CANCELLED);
+	ck_assert_uint_eq(rig_task_state(&r, (dtss_task_id){ 2 }), DTSS_TASK_READY);
+}
+END_TEST
+
 /* S64. The worker that is still busy comes before or after the one that gets a task. */
 START_TEST(a_time_that_only_some_workers_skip_has_one_partial_record)
 {
@@ -285,6 +298,7 @@ Suite *suite_unit_node_schedule_each(void)
 	tcase_add_test(tcase, a_backfill_delays_regular_runs_only_on_its_own_worker);
 	tcase_add_test(tcase, past_runs_are_assigned_to_an_older_worker_in_any_cell);
 	tcase_add_test(tcase, a_refused_run_does_not_cancel_the_earlier_one);
+	tcase_add_test(tcase, a_manual_run_cancels_the_earlier_one_as_a_regular_run_does);
 	tcase_add_loop_test(tcase, a_time_that_only_some_workers_skip_has_one_partial_record, 0, 2);
 	tcase_add_test(tcase, a_manual_run_without_memory_reaches_all_workers_or_none);
 	suite_add_tcase(suite, tcase);
