@@ -57,17 +57,29 @@ static int is_repetition(const json_t *task)
 	return 1;
 }
 
+#define ALLOW_HINT " (if this is intended, use --allow %s)"
+
+static int is_lifted(const json_t *task, uint32_t code)
+{
+	return (code != REFUSE_ALWAYS && json_lists(task, "allow", dtss_reason_code(code))) || is_repetition(task);
+}
+
 int refuse_at(const json_t *task, uint32_t code, const char *place, const char *message)
 {
-	const int is_guess = code != REFUSE_ALWAYS;
-
-	if ((is_guess && json_lists(task, "allow", dtss_reason_code(code))) || is_repetition(task))
+	if (is_lifted(task, code))
 		return 0;
-	if (is_guess)
-		say("%s%s (if this is intended, use --allow %s)", place, message, dtss_reason_code(code));
+	if (code != REFUSE_ALWAYS)
+		say("%s%s" ALLOW_HINT, place, message, dtss_reason_code(code));
 	else
 		say("%s%s", place, message);
 	return -1;
+}
+
+int refuse_guess(const json_t *task, uint32_t code, const char *message, struct problem *p)
+{
+	if (is_lifted(task, code))
+		return 0;
+	return problem_set(p, DTSS_E_INVALID, "%s" ALLOW_HINT, message, dtss_reason_code(code));
 }
 
 int refuse_request(const json_t *task, uint32_t code, const char *fmt, ...)

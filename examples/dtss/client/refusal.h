@@ -16,6 +16,8 @@
 int refuse_request(const json_t *task, uint32_t code, const char *fmt, ...) __attribute__((format(printf, 3, 4)));
 /* As refuse_request(), after a place such as "etl.yaml:7: ". */
 int refuse_at(const json_t *task, uint32_t code, const char *place, const char *message);
+/* As refuse_request() for a guess, but stores the message in p and returns DTSS_E_INVALID, so that the caller can add the place. */
+int refuse_guess(const json_t *task, uint32_t code, const char *message, struct problem *p);
 
 /* Lets refuse_request() ask the scheduler about keys. cli must outlive all calls of refuse_request(). Without this call, every key is new. */
 void refusal_init(const struct cli *cli);

@@ -397,8 +397,8 @@ static int check_task(const json_t *task, long element, int among, struct proble
 		problem_of(p, rc, &found, element);
 	if (rc == 0)
 		needs_note(task);
-	if (rc == 0 && needs_check_memory(task) != 0)
-		rc = problem_set(p, DTSS_E_INVALID, "the task is refused for its memory");
+	if (rc == 0)
+		rc = needs_memory_problem(task, p);
 	json_reader_fini(&r);
 	return rc;
 }

@@ -20,20 +20,32 @@
 static json_t *needs; /* objects with the members tags, resources and user of a task, and its containers */
 static int is_strict; /* One of the noted tasks is. */
 
-int needs_check_memory(const json_t *task)
+int needs_memory_problem(const json_t *task, struct problem *p)
 {
 	const long long bytes = task_number(json_object_get(task, "resources"), "memory");
+	char message[SENTENCE_MAX];
 
 	if (bytes >= MEGABYTE && bytes < DOCKER_MEMORY_MIN && json_object_get(task, "image"))
-		return refuse_request(
+		return refuse_guess(
 			task, DTSS_WARNING_SMALL_MEMORY,
-			"a container task requests less than 6M of memory, which is Docker's minimum; raise --mem");
+			"a container task requests less than 6M of memory, which is Docker's minimum; raise --mem", p);
 	if (bytes <= 0 || bytes >= MEMORY_PLAUSIBLE_MIN || bytes % MEGABYTE == 0)
 		return 0;
-	return refuse_request(task, DTSS_WARNING_SMALL_MEMORY,
-			      "a task requests only %lld bytes of memory; a size without a unit means bytes, "
-			      "so write %lldM for megabytes",
-			      bytes, bytes);
+	snprintf(message, sizeof message,
+		 "a task requests only %lld bytes of memory; a size without a unit means bytes, "
+		 "so write %lldM for megabytes",
+		 bytes, bytes);
+	return refuse_guess(task, DTSS_WARNING_SMALL_MEMORY, message, p);
+}
+
+int needs_check_memory(const json_t *task)
+{
+	struct problem p;
+
+	if (needs_memory_problem(task, &p) == 0)
+		return 0;
+	say("%s", p.sentence);
+	return -1;
 }
 
 /* Returns the words that a worker must list as its "containers", or NULL for a task without an image. */
