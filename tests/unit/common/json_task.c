@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "common/json/json.h"
+#include "common/json/json_zeros.h"
 #include "support/sample.h"
 
 /* What the bad input over HTTP does not reach: the way back, and what goes on between scheduler and agent. */
@@ -30,6 +31,16 @@ static json_t *task_value(const struct dtss_task_spec *spec)
 	struct text text = { 0 };
 
 	json_write(&text, &json_task, spec);
+	return take(&text);
+}
+
+static json_t *defined_task_value(const struct dtss_task_spec *spec)
+{
+	struct text text = { 0 };
+
+	text_open(&text, '{');
+	json_write_defined_task(&text, spec);
+	text_close(&text, '}');
 	return take(&text);
 }
 
@@ -67,6 +78,10 @@ START_TEST(every_field_comes_back)
 
 	json_object_set_new(sent, "pull", json_string("never")); /* The sample has the default, which is not written. */
 	ck_assert_msg(json_read_task(&r, sent, &spec) == 0, "%s", r.problem.sentence);
+	back = defined_task_value(&spec);
+	ck_assert_msg(json_equal(sent, back), "%s, not %s", json_dumps(back, 0), json_dumps(sent, 0));
+	json_decref(back);
+	json_object_del(json_object_get(sent, "retry"), "queue_default"); /* Only a schedule's task has it. */
 	back = task_value(&spec);
 	ck_assert_msg(json_equal(sent, back), "%s, not %s", json_dumps(back, 0), json_dumps(sent, 0));
 	json_reader_fini(&r);

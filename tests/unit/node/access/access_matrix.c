@@ -89,6 +89,7 @@ static const struct row {
 	{ S(PAUSE),                       "YY YY YN DD DD DD YN YY" },
 	{ S(RESUME),                      "YY YY YN DD DD DD YN YY" },
 	{ S(FIRE),                        "YY YY YN DD DD DD YN YY" },
+	{ S(FIRE_FORCED),                 "YY YY YN DD DD DD YN YY" },
 	{ S(FILE),                        "YY YY YN DD YN DD YN YY" },
 	{ S(GET),                         "YY YY YN YN DD DD YN YY" },
 	{ S(LIST),                        "YY YY Y- Y- Y- DD Y- YY" },

@@ -362,6 +362,10 @@ static size_t records_left(void)
 
 START_TEST(records_that_exceed_their_share_are_pruned_before_tasks)
 {
+	const struct dtss_schedule_request forced = {
+		.size = sizeof forced, .what = DTSS_SCHEDULE_FIRE_FORCED, .name = "etl", .slot_ns = MIDNIGHT - 56 * DAY
+	};
+
 	leave_records(80);
 	pass_with_other_data(99);
 	ck_assert_uint_eq(records_left(), 80);
@@ -370,7 +374,9 @@ START_TEST(records_that_exceed_their_share_are_pruned_before_tasks)
 	ck_assert_uint_eq(dtss_private_losses(slots.node)->runs, 25);
 	ck_assert_int_eq(tasks_left(396, 400), 5);
 	etl_backfill(55, NULL, DTSS_E_CONFLICT);
-	etl_backfill(56, NULL, 0);
+	etl_backfill(56, NULL, DTSS_E_STATE);
+	ck_assert_uint_eq(dtss_node_answer_reason(slots.node, &slots.answer), DTSS_REASON_HISTORY_UNKNOWN);
+	etl_request((struct dtss_request){ .type = DTSS_REQUEST_SCHEDULE, .u.schedule = &forced }, NULL, 0);
 }
 END_TEST
 
