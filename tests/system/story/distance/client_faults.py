@@ -64,12 +64,12 @@ def run(scheduler, *arguments):
 
 def a_cut_log_continues():
     scheduler = start()
-    for options in [], ["--output-max", "128K"]:
+    for options, status in ([], 0), (["--output-max", "128K"], 1):
         task = run(scheduler, *options, "--", "seq", LINES)
-        expected = scheduler.spawn("logs", task).finish()
+        expected = scheduler.spawn("logs", task).finish(status)
         same("truncated" in expected[1], bool(options))
         line = Line(scheduler, cut_bytes=20000)
-        same(Client(line.url).spawn("logs", task).finish(), expected)
+        same(Client(line.url).spawn("logs", task).finish(status), expected)
         assert line.connections > 5 and sum(line.received.values()) < 1.1 * len(expected[0]), line.received
 
 
