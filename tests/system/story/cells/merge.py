@@ -149,7 +149,9 @@ def workflows_and_schedules_need_only_their_cell():
     flow = a.call("/groups", headers=PARTIAL)["groups"][-1]["name"]
     a.dtss("schedule", "fire", "daily")
     same(len(a.call("/schedules/daily/runs")["runs"]), 1)
-    a.dtss("schedule", "backfill", "daily", "--from", "2026-01-05 00:00", "--to", "2026-01-06 00:00")
+    backfill = "schedule", "backfill", "daily", "--from", "2026-01-05 00:00", "--to", "2026-01-06 00:00"
+    has(a.dtss(*backfill, status=1), "a cell is unreachable", "--force")  # The day is older than the schedule.
+    a.dtss(*backfill, "--force")
     same(len(a.call(f"/groups/{flow}/graph", headers=PARTIAL)["nodes"]), 2)
     same(a.request("/groups/unknown/graph", headers=PARTIAL).status, 503)
     page = a.call("/groups?order=newest&limit=1", headers=PARTIAL)
