@@ -54,7 +54,8 @@ int node_gate_refuse(struct dtss_node *n, struct dtss_time now, struct node_requ
 	if (release <= GATE_LAST_RELEASE || gate_has_marker(n->sched, GATE_MARKER))
 		return 0;
 	if (n->cluster == NULL) {
-		const int rc = gate_attach_marker(n, now, GATE_MARKER);
+		/* The request may still fail, so the marker needs an event of its own to be stored. */
+		const int rc = node_engine_put(n, now, GATE_MARKER, "", 0);
 
 		if (rc < 0)
 			node_answer(n, r, rc, 0);
