@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "common/json/json.h"
+#include "common/json/json_zeros.h"
 #include "faults/fuzz/support/fuzz.h"
 
 /*
@@ -17,7 +18,9 @@ static void again(const struct dtss_task_spec *spec, const uint8_t *bytes, size_
 	uint8_t *out = malloc(len);
 	json_t *value;
 
-	json_write(&t, &json_task, spec);
+	text_open(&t, '{');
+	json_write_defined_task(&t, spec);
+	text_close(&t, '}');
 	value = json_read_text(&r, t.bytes, t.len);
 	text_fini(&t);
 	ck_assert_msg(value != NULL, "%s", r.problem.sentence);
