@@ -80,7 +80,7 @@ void tunnel_open(struct tunnel *t, const char *after, const char *last_id)
 	frame_put_number(&frame, x->relay != NULL);
 	frame_put(&frame, exchange_header(x, MHD_HTTP_HEADER_ACCEPT));
 	frame_put(&frame, last_id);
-	for (size_t i = 0; i < query->count; i++) {
+	for (size_t i = 0; query && i < query->count; i++) {
 		const char *name = query->fields[i].name;
 		const char *value = after && strcmp(name, "after") == 0 ? after : exchange_parameter(x, name);
 
