@@ -29,7 +29,7 @@ SUITES = {
              f"{TOIL}/cwl/cwlTest.py::TestCWLWorkflow::test_slurm_node_memory", "--timeout=240"),
 }
 KNOWN_FAILURES = {
-    "test_slurm.test_slurm_runner": "it calls srun -n 4, and our srun runs one task",
+    "test_slurm.test_slurm_runner": "it needs /shared_space, which only dask-jobqueue's own test cluster has",
     "test_jobqueue_core.test_security": "the package lacks the test's key.pem",
     "test_jobqueue_core.test_security_temporary": "it passes alone; here, Dask's client loses Dask's scheduler",
     "test_timeout.test_timeout_after_exception[0.005]": "on a busy machine, its timer of 5 ms fires too early",
@@ -45,7 +45,8 @@ def run_suite(tool):
         lab.shell("ip address add 10.0.0.101/24 dev eth0 label eth0:scheduler")
         for name, address in list(MACHINES.items())[1:]:
             lab.shell(f"ip -n {name} address add {address}0/24 dev eth0 label eth0:worker")
-        env = {"PATH": f"{TOOLS}/{environment}/bin:{os.environ['PATH']}"}
+        # When rank 0 of test_slurm_runner fails, the other ranks would wait for it for ever.
+        env = {"PATH": f"{TOOLS}/{environment}/bin:{os.environ['PATH']}", "SLURM_KILL_BAD_EXIT": "1"}
         lab.spawn("pytest", "-q", "-p", "no:cacheprovider", "-c", os.devnull, "--junitxml=report.xml", "--tb=short",
                   "--rootdir", TOOLS / environment / PACKAGES, "--disable-warnings", *arguments,
                   env=env, merge=True).wait(LIMIT_S)
