@@ -23,9 +23,8 @@ int background_is_helper(const char *name)
 /* Returns 1 and the name, in printable ASCII, unless all threads of the process have exited. */
 static int read_live_name(pid_t pid, char ret_name[NAME_SIZE])
 {
-	char text[1024] = "", state = 'Z';
+	char text[1024] = "", threads[16] = "1", state = 'Z';
 	const char *begin, *end;
-	long threads = 0;
 	int fd;
 
 	snprintf(text, sizeof text, "/proc/%d/stat", (int)pid);
@@ -43,8 +42,8 @@ static int read_live_name(pid_t pid, char ret_name[NAME_SIZE])
 	for (char *at = ret_name; *at; at++)
 		if (*at < ' ' || *at > '~')
 			*at = '?';
-	(void)sscanf(end, ") %c %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %ld", &state, &threads);
-	return (state != 'Z' && state != 'X') || threads > 1;
+	(void)sscanf(end, ") %c %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %15s", &state, threads);
+	return (state != 'Z' && state != 'X') || strtol(threads, NULL, 10) > 1;
 }
 
 struct listing {

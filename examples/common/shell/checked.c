@@ -234,6 +234,7 @@ static char *rewrite(const char *script, const struct shell_parts *parts)
 	size_t len = 0, done = 0;
 	char *text = NULL;
 	FILE *out = boundaries ? open_memstream(&text, &len) : NULL;
+	int is_complete;
 
 	if (!out) {
 		free(boundaries);
@@ -250,14 +251,15 @@ static char *rewrite(const char *script, const struct shell_parts *parts)
 	fputs(strstr(script, "GROUPS=") ? "unset GROUPS; " : "", out); /* bash would ignore the assignment. */
 	fputs("set -e; ", out);
 	for (size_t i = 0; i < 2 * parts->count; i++) {
-		fwrite(script + done, 1, boundaries[i].offset - done, out);
+		(void)fwrite(script + done, 1, boundaries[i].offset - done, out);
 		done = boundaries[i].offset;
 		if (boundaries[i].part->kind != SHELL_PIPE || !reads_statuses)
 			write_boundary(out, &boundaries[i], needs_guard);
 	}
 	fputs(script + done, out);
 	free(boundaries);
-	if (fclose(out) == 0)
+	is_complete = !ferror(out);
+	if (fclose(out) == 0 && is_complete)
 		return text;
 	free(text);
 	return NULL;

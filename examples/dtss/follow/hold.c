@@ -82,6 +82,6 @@ void hold_restart(struct hold *h)
 void hold_clear(struct hold *h)
 {
 	if (h->file)
-		fclose(h->file);
+		(void)fclose(h->file);
 	*h = (struct hold){ .is_on = h->is_on, .has_lost = h->has_lost || h->len < h->earlier_len };
 }
