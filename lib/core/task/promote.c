@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "core/task/delay.h"
+#include "core/task/unique.h"
 
 /*
  * A promotion is stored as a wait that has just ended, so it needs no field of its own, and a later hold and release does not
@@ -34,6 +35,9 @@ int dtss_sched_promote(struct dtss_sched *s, struct dtss_time now, dtss_task_id 
 		return sched_problem(s, DTSS_E_STATE, "state", "delayed; release it first", 0);
 	if (t->state != DTSS_TASK_DELAYED)
 		return sched_problem(s, DTSS_E_STATE, "state", "delayed", 0);
+	if (unique_is_overtaken(s, t))
+		return sched_problem(s, DTSS_E_STATE, "state",
+				     "delayed, and not behind another task with its unique key; promote that one", 0);
 	if (batch_reserve(s, 1, BATCH_BYTES) != 0 || attempt_reserve(s, t, 1) != 0)
 		return DTSS_E_NOMEM;
 	promote_end_wait(now, t);

@@ -109,6 +109,24 @@ START_TEST(only_a_delayed_task_can_be_promoted)
 }
 END_TEST
 
+START_TEST(a_unique_task_is_not_promoted_past_the_one_that_starts_earlier)
+{
+	struct dtss_task_spec spec = waiting(START_TIME);
+	dtss_task_id later, earlier;
+
+	spec.key = "k";
+	spec.flags = DTSS_SPEC_UNIQUE;
+	later = engine_submit(&e, &spec);
+	spec.not_before_ns = 0;
+	earlier = engine_submit(&e, &spec);
+	settles_in(earlier, DTSS_TASK_READY);
+	ck_assert_int_eq(dtss_sched_promote(e.s, e.now, later), DTSS_E_STATE);
+	engine_join(&e, "w", 1, NULL);
+	ck_assert_int_eq(engine_exit(&e, earlier, 0), 0);
+	promote(later, DTSS_TASK_LEASED);
+}
+END_TEST
+
 Suite *suite_unit_promote(void)
 {
 	Suite *s = suite_create("unit/promote");
@@ -119,6 +137,7 @@ Suite *suite_unit_promote(void)
 	tcase_add_loop_test(c, a_backoff_ends_and_the_remaining_retries_stay, 0, 2 * LIMITED_EVENTS);
 	tcase_add_loop_test(c, an_array_starts, DELAY, DEBOUNCE);
 	tcase_add_test(c, only_a_delayed_task_can_be_promoted);
+	tcase_add_test(c, a_unique_task_is_not_promoted_past_the_one_that_starts_earlier);
 	suite_add_tcase(s, c);
 	return s;
 }
