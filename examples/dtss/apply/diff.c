@@ -6,6 +6,7 @@
 #include "common/json/json_container.h"
 #include "common/names.h"
 #include "dtss/output/span.h"
+#include "dtss/spec/fresh_tasks.h"
 #include "dtss/view/view.h"
 #include "dtss/workflow/workflow.h"
 

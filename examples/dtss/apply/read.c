@@ -6,6 +6,7 @@
 #include "common/json/json_container.h"
 #include "common/saved.h"
 #include "dtss/schedule/schedules.h"
+#include "dtss/spec/fresh_tasks.h"
 #include "dtss/view/view.h"
 #include "dtss/workflow/reader.h"
 #include "dtss/workflow/workflow.h"

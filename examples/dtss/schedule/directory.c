@@ -11,6 +11,7 @@
 #include "dtss/files/files.h"
 #include "dtss/schedule/schedules.h"
 #include "dtss/spec/caller.h"
+#include "dtss/spec/fresh_tasks.h"
 #include "dtss/spec/shared.h"
 #include "dtss/view/view.h"
 #include "dtss/workflow/workflow.h"

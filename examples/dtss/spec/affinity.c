@@ -11,9 +11,9 @@
 #include "dtss/client/again.h"
 #include "dtss/client/refusal.h"
 #include "dtss/files/files.h"
+#include "dtss/spec/fresh_tasks.h"
 #include "dtss/spec/relative.h"
 #include "dtss/view/view.h"
-#include "dtss/workflow/workflow.h"
 
 #define LINES_EXAMINED_MAX 100
 

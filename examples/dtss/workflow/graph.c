@@ -14,6 +14,7 @@
 #include "dtss/select/group.h"
 #include "dtss/select/indices.h"
 #include "dtss/spec/caller.h"
+#include "dtss/spec/fresh_tasks.h"
 #include "dtss/spec/jobs.h"
 #include "dtss/view/flow.h"
 #include "dtss/view/view.h"

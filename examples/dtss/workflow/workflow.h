@@ -55,14 +55,8 @@ json_t *workflow_parameters(const struct workflow *w);
 /* heading.c: prints the description and the schedule, if the file has them, as lines that start with the prefix. */
 void workflow_print_heading(const struct workflow *w, const char *prefix);
 
-/* fresh_tasks.c: returns an object whose keys name the tasks of a workflow that run in a fresh directory because of files.
- * The value is false if that directory starts empty. */
-json_t *workflow_fresh_tasks(const json_t *tasks);
-
 /* workflow_after.c: resolves the names of dependencies, has the library check the graph, and sets w->ordered. */
 int workflow_after(struct workflow *w);
-/* Returns the name in an element of after, without its condition. */
-const char *workflow_awaited(const json_t *element);
 
 /* workflow_submit.c: reports what the scheduler would reject, with line numbers. */
 int workflow_check(const struct workflow *w);

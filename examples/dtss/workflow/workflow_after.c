@@ -5,20 +5,12 @@
 #include <string.h>
 #include "common/nearest.h"
 #include "dtss/files/files.h"
+#include "dtss/spec/fresh_tasks.h"
 #include "dtss/view/view.h"
 
 /* Turns the dependencies in a file into those of a request, and finds the line of a problem that the library reports. */
 #define WHEN(name, value, text) text,
 static const char *const whens[] = { DTSS_AFTER_WHEN_MAP(WHEN) };
-
-const char *workflow_awaited(const json_t *element)
-{
-	uint8_t when;
-
-	return json_is_object(element) ? json_string_value(json_object_get(element, "task")) :
-	       json_is_string(element) ? json_after_split(json_string_value(element), &when) :
-					 "";
-}
 
 static int is_id(const char *name)
 {

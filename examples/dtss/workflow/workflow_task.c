@@ -7,6 +7,7 @@
 #include "common/group_outcome.h"
 #include "common/json/json_container.h"
 #include "dtss/files/files.h"
+#include "dtss/spec/fresh_tasks.h"
 #include "dtss/spec/shared.h"
 #include "dtss/view/flow.h"
 #include "dtss/view/view.h"

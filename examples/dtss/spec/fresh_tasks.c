@@ -1,8 +1,18 @@
 /* SPDX-License-Identifier: MIT */
-#include "dtss/workflow/workflow.h"
+#include "dtss/spec/fresh_tasks.h"
 
+#include "common/json/json.h"
 #include "dtss/base/member.h"
 #include "dtss/files/files.h"
+
+const char *workflow_awaited(const json_t *element)
+{
+	uint8_t when;
+
+	if (json_is_object(element))
+		return json_string_value(json_object_get(element, "task"));
+	return json_is_string(element) ? json_after_split(json_string_value(element), &when) : "";
+}
 
 json_t *workflow_fresh_tasks(const json_t *tasks)
 {
