@@ -11,6 +11,10 @@
 
 #define BACKGROUND_QUIET_MS 10000
 
+#ifndef W_EXITCODE /* musl lacks it. */
+#define W_EXITCODE(code, signal) ((code) << 8 | (signal))
+#endif
+
 /* An attempt is a session, because programs such as timeout(1) leave their process group. */
 
 /* A zombie has closed its files, unless other threads of it are still there. */
