@@ -21,7 +21,10 @@ LOG_LINES_SHOWN = 60
 
 def process_state(pid):
     """Return the letter with which ps shows the state of a process, or "" if there is none. macOS has no /proc."""
-    return subprocess.run(["ps", "-o", "stat=", "-p", str(pid)], capture_output=True, text=True).stdout.strip()[:1]
+    env = {name: value for name, value in os.environ.items() if name != "LD_PRELOAD"}  # ps can hang under a sanitizer.
+    result = subprocess.run(["ps", "-o", "stat=", "-p", str(pid)], env=env, capture_output=True, text=True,
+                            timeout=wait_limit())
+    return result.stdout.strip()[:1]
 
 
 def is_alive(pid):
