@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "dtss/spec/fresh_tasks.h"
 #include "dtss/workflow/workflow.h"
 #include "faults/fuzz/support/fuzz.h"
 
