@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: MIT
 # The libraries. libdtss itself needs only a C compiler.
 
-# The pure modules do no I/O and read no clock. In libdtss, only files named posix*.c use the operating system.
+# The pure modules do no I/O and read no clock. In libdtss, only lib/runtime and files named posix*.c use the operating system.
 core_sources := $(sort $(wildcard lib/base/*.c)) $(call under,$(addprefix lib/,cron codec core agent schedule),*.c)
-all_lib_sources := $(filter-out lib/conform/% lib/sim/% lib/tls/% lib/runtime/% $(foreach b,$(all_backends) replicated threaded,lib/store/$(b)/%),$(call under,lib,*.c))
+all_lib_sources := $(filter-out lib/conform/% lib/sim/% lib/tls/% lib/runtime/app/% $(foreach b,$(all_backends) replicated threaded,lib/store/$(b)/%),$(call under,lib,*.c))
 
 # The optional parts, which -DDTSS_OMIT_NAME in CFLAGS leaves out; see dtss(7). Cells need access control and links.
 optional_parts := CELLS ACCESS FORECAST TRACE LINK
@@ -17,7 +17,7 @@ omitted += $(if $(filter ACCESS LINK,$(omitted)),CELLS)
 $(if $(filter MESSAGES MALLOC ASSERT_HANDLER,$(omitted)),$(error DTSS_OMIT_MESSAGES, _MALLOC and _ASSERT_HANDLER apply only to dtss-core.c))
 $(foreach part,$(filter-out $(optional_parts),$(omitted)),$(error DTSS_OMIT_$(part) is unknown; the optional parts are $(optional_parts)))
 lib_sources := $(filter-out $(foreach part,$(omitted),$(sources_$(part))),$(all_lib_sources))
-posix_sources := $(filter $(call under,lib,posix*.c),$(all_lib_sources))
+posix_sources := $(filter $(call under,lib,posix*.c) lib/runtime/%,$(all_lib_sources))
 lib_objects := $(call objects,$(lib_sources))
 
 .PHONY: lib amalgamation
@@ -36,10 +36,13 @@ $(call objects,$(core_sources)): C99 += $(COVERAGE)
 PLAIN_TOO := $(call taken,-ffat-lto-objects)
 
 VISIBILITY := -fvisibility=hidden
+define compile_library
+@mkdir -p $(@D)
+$(call say,CC $<)
+$(quiet)$(CC) $(C99) $(TIME_BITS) $(CFLAGS) $(HARDEN) $(TUNING) $(PLAIN_TOO) -fPIC $(VISIBILITY) -Iinclude -Ilib $(depend) -c $< -o $@
+endef
 $(BUILD)/lib/%.o: lib/%.c
-	@mkdir -p $(@D)
-	$(call say,CC $<)
-	$(quiet)$(CC) $(C99) $(TIME_BITS) $(CFLAGS) $(HARDEN) $(TUNING) $(PLAIN_TOO) -fPIC $(VISIBILITY) -Iinclude -Ilib $(depend) -c $< -o $@
+	$(compile_library)
 
 $(BUILD)/%.a:
 	@mkdir -p $(@D)
@@ -111,7 +114,7 @@ $(BUILD)/core.o: $(core_objects) tests/lint/core.sh
 # ---- amalgamation: the library in two files ------------------------------------------------------------------------
 
 portable_sources := $(filter-out $(posix_sources),$(all_lib_sources))
-sqlite_sources := $(call under,lib/store/sqlite lib/runtime,*.c) # like posix_sources, compiled only with -DDTSS_FULL
+sqlite_sources := $(call under,lib/store/sqlite lib/runtime/app,*.c) # like posix_sources, compiled only with -DDTSS_FULL
 amalgamate = $(quiet)mkdir -p $(@D) && awk -v version=$(version) -f lib/amalgamate.awk
 with_parts = $(foreach file,$(1),$(foreach part,$(optional_parts),$(if $(filter $(sources_$(part)),$(file)),part=$(part))) $(file))
 
@@ -172,11 +175,12 @@ tls_objects := $(call objects,$(call under,lib/tls,*.c))
 $(eval $(call backend_rules,tls,$(tls_objects)))
 $(BUILD)/libdtss-tls.so.$(version): LIBS += -pthread
 
-# ---- libdtss-app: the runtime, which the Python package also uses, and the application API on top of it -------------
+# ---- libdtss-app: the application API -------------------------------------------------------------------------------
 
-runtime_objects := $(call objects,$(sort $(wildcard lib/runtime/*.c)))
-app_objects := $(runtime_objects) $(call objects,$(call under,lib/runtime/app,*.c))
-app_shared_objects := $(call objects,lib/base/size.c lib/base/sentence.c lib/codec/cut.c lib/codec/packed/tags.c)
+# The structs of the runtime are not ABI, so libdtss-app has its own copy of that code, as the Python package does.
+runtime_sources := $(sort $(wildcard lib/runtime/*.c))
+app_objects := $(call objects,$(call under,lib/runtime/app,*.c))
+app_shared_objects := $(call objects,$(runtime_sources) lib/base/size.c lib/base/sentence.c lib/codec/cut.c lib/codec/packed/tags.c)
 missing_app := $(missing_sqlite)$(filter LINK,$(omitted))
 $(app_objects): C99 := $(C11)
 $(BUILD)/private/libdtss-app.a: $(app_objects) $(app_shared_objects)

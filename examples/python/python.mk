@@ -28,10 +28,15 @@ $(PACKAGE)/dtss/_declared.py: examples/python/declare.py $(python_headers) $(wil
 	$(quiet)python3 $< include/dtss $(python_headers) >$@
 
 # libhub.so exports the functions of lib/runtime, which Python calls through ctypes, and hides the rest of libdtss.
-$(runtime_objects): VISIBILITY :=
+# libdtss hides those functions too, so they are compiled a second time.
+hub_objects := $(runtime_sources:lib/runtime/%.c=$(BUILD)/examples/python/hub/%.o)
+$(hub_objects): C99 := $(C11)
+$(hub_objects): VISIBILITY :=
+$(hub_objects): $(BUILD)/examples/python/hub/%.o: lib/runtime/%.c
+	$(compile_library)
 # Apple's linker lacks these options. It rejects undefined symbols anyway, and binds each reference to one library.
 hub_flags := -shared $(if $(macos),,-Wl,-z,defs,--exclude-libs,ALL) -pthread
-$(PACKAGE)/dtss/libhub.so: $(runtime_objects) $(BUILD)/private/libdtss.a
+$(PACKAGE)/dtss/libhub.so: $(hub_objects) $(BUILD)/private/libdtss.a
 	$(call link,$(hub_flags) $^)
 
 # libhubtls.so is separate, so that the package works without libcurl until it opens a dtsss:// address.
