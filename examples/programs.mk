@@ -34,8 +34,11 @@ programs: $(foreach l,$(extra_libraries),$(addprefix $(BUILD)/$(l),.a .so .pc)) 
 	@$(if $(and $(WEB_ROOTS),$(filter dtssd,$(built)),$(strip $(web_missing))),\
 		echo 'skipped: parts of the web UI need $(web_missing); run make deps',:)
 
-# Programs are compiled against the staged headers, so they cannot use private ones.
-staged_headers := $(addprefix $(BUILD)/stage/,include/dtss.h include/dtss.hpp $(wildcard include/dtss/*.h))
+# Programs are compiled against the staged headers, so they cannot use those of lib/. include/dtss/private is not installed.
+staged_private_headers := $(addprefix $(BUILD)/stage/,$(wildcard include/dtss/private/*.h))
+staged_headers := $(addprefix $(BUILD)/stage/,include/dtss.h include/dtss.hpp $(wildcard include/dtss/*.h)) $(staged_private_headers)
+$(staged_private_headers): $(BUILD)/stage/%: %
+	@mkdir -p $(@D) && cp -f $< $@
 $(BUILD)/examples/%.o: examples/%.c | $(staged_headers)
 	@mkdir -p $(@D)
 	$(call say,CC $<)

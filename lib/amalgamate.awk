@@ -20,6 +20,10 @@ function resolve(line, from,	name) {
 	return from name
 }
 
+function is_private(path) {
+	return path ~ /^(lib|include\/dtss\/private)\//
+}
+
 function emit(path,	line, header) {
 	if (path in seen)
 		return
@@ -27,8 +31,8 @@ function emit(path,	line, header) {
 	while ((getline line < path) > 0) {
 		header = line ~ /^#[ \t]*include/ ? resolve(line, path) : ""
 		if (header == "" && !silent && line !~ /SPDX-License-Identifier/)
-			print (path ~ /^lib.*[.]h$/ && line ~ /^[a-z][a-z0-9_ *]*[ *][a-z0-9_]+[(]/ && line !~ /^(static|typedef) /) ? "DTSS_PRIVATE " line : line
-		else if (header ~ /^lib/ || (header != "" && (umbrella || core)))
+			print (is_private(path) && path ~ /[.]h$/ && line ~ /^[a-z][a-z0-9_ *]*[ *][a-z0-9_]+[(]/ && line !~ /^(static|typedef) /) ? "DTSS_PRIVATE " line : line
+		else if (is_private(header) || (header != "" && (umbrella || core)))
 			emit(header)
 	}
 	close(path)
@@ -38,7 +42,7 @@ function emit(path,	line, header) {
 function emit_optional(path, part,	line, header) {
 	while ((getline line < path) > 0) {
 		header = line ~ /^#[ \t]*include/ ? resolve(line, path) : ""
-		if (header ~ /^lib/)
+		if (is_private(header))
 			emit(header)
 	}
 	close(path)

@@ -119,7 +119,7 @@ amalgamate = $(quiet)mkdir -p $(@D) && awk -v version=$(version) -f lib/amalgama
 with_parts = $(foreach file,$(1),$(foreach part,$(optional_parts),$(if $(filter $(sources_$(part)),$(file)),part=$(part))) $(file))
 
 amalgamation: $(BUILD)/dtss.c $(BUILD)/dtss-core.c $(BUILD)/dtss-core.h
-$(BUILD)/dtss.c: $(BUILD)/dtss.h lib/amalgamate.awk $(all_lib_sources) $(sqlite_sources) $(call under,lib,*.h)
+$(BUILD)/dtss.c: $(BUILD)/dtss.h lib/amalgamate.awk $(all_lib_sources) $(sqlite_sources) $(call under,lib include/dtss/private,*.h)
 	$(call say,ONE $@)
 	$(amalgamate) $(call with_parts,$(portable_sources)) full=1 $(call with_parts,$(posix_sources)) \
 		sqlite=1 $(call with_parts,$(sqlite_sources)) >$@
@@ -180,7 +180,8 @@ $(BUILD)/libdtss-tls.so.$(version): LIBS += -pthread
 # The structs of the runtime are not ABI, so libdtss-app has its own copy of that code, as the Python package does.
 runtime_sources := $(sort $(wildcard lib/runtime/*.c))
 app_objects := $(call objects,$(call under,lib/runtime/app,*.c))
-app_shared_objects := $(call objects,$(runtime_sources) lib/base/size.c lib/base/sentence.c lib/codec/cut.c lib/codec/packed/tags.c)
+app_shared_objects := $(call objects,$(runtime_sources) lib/base/size.c lib/base/sentence.c lib/codec/cut.c \
+	lib/codec/json_tokenizer.c lib/codec/packed/tags.c)
 missing_app := $(missing_sqlite)$(filter LINK,$(omitted))
 $(app_objects): C99 := $(C11)
 $(BUILD)/private/libdtss-app.a: $(app_objects) $(app_shared_objects)

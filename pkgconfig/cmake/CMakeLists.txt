@@ -41,7 +41,7 @@ endif()
 if(DTSS_INSTALL)
 	include(GNUInstallDirs)
 	target_include_directories(dtss INTERFACE "$<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>")
-	install(DIRECTORY "${dtss_source}/include/" TYPE INCLUDE)
+	install(DIRECTORY "${dtss_source}/include/" TYPE INCLUDE PATTERN private EXCLUDE)
 	install(FILES "${CMAKE_CURRENT_BINARY_DIR}/package/dtss-config.cmake" "${CMAKE_CURRENT_BINARY_DIR}/package/dtss-config-version.cmake"
 		DESTINATION "${CMAKE_INSTALL_LIBDIR}/cmake/dtss")
 	install(TARGETS dtss EXPORT dtss-targets)
