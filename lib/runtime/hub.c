@@ -284,6 +284,7 @@ void hub_destroy(struct hub *h)
 	pthread_cond_destroy(&h->came);
 	pthread_cond_destroy(&h->stored);
 	pthread_condattr_destroy(&h->clock);
+	pthread_mutex_destroy(&h->handler_waits.lock);
 	pthread_mutex_destroy(&h->lock);
 	free(h);
 }
@@ -327,6 +328,7 @@ static struct hub *hub_new(void)
 	pthread_condattr_setclock(&h->clock, HUB_CLOCK);
 #endif
 	pthread_mutex_init(&h->lock, NULL);
+	pthread_mutex_init(&h->handler_waits.lock, NULL);
 	pthread_cond_init(&h->came, &h->clock);
 	pthread_cond_init(&h->stored, &h->clock);
 	return h;

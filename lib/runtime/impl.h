@@ -3,6 +3,7 @@
 #define HUB_IMPL_H
 
 #include <pthread.h>
+#include "runtime/deadlock.h"
 #include "runtime/hub.h"
 #include "runtime/recycle.h"
 
@@ -139,8 +140,10 @@ struct hub {
 	int idle_turns; /* since somebody last waited, up to HUB_UNWATCH_TURNS */
 	int tell[2];
 	pthread_condattr_t clock;
-	const char **tags; /* one block, which the node borrows */
+	const char **tags; /* one block, which the node borrows; tags[tag_count] is DTSS_TAG_STUCK */
 	size_t tag_count;
+	int has_stuck_tag; /* 1: the node has that last tag too */
+	struct hub_handler_waits handler_waits;
 	struct hub_resume resume;
 	struct dtss_queue_tags queues;
 	void *zone;                                        /* the time zone file that the node asked for last */
@@ -165,9 +168,10 @@ void hub_turn_while_connected(struct hub *hub);
 int hub_is_connected(struct hub *hub);                           /* with the lock */
 uint64_t hub_turn_ends(struct hub *hub, struct dtss_time now);   /* end.c: when they need another turn */
 int hub_end_as(struct hub *hub, uint64_t fence, uint32_t cause); /* end.c: with the lock */
-void hub_report_process(struct hub *hub);              /* work.c: tells the node in which process its worker runs */
-int hub_resize(struct hub *hub, struct dtss_time now); /* work.c: passes the slot count to the node */
-struct hub_work *hub_take_prefetched(struct hub *h);   /* With the lock. Starts the next attempt, or returns NULL. */
+void hub_report_process(struct hub *hub);                  /* work.c: tells the node in which process its worker runs */
+int hub_resize(struct hub *hub, struct dtss_time now);     /* work.c: passes the slot count to the node */
+void hub_advertise(struct hub *hub, struct dtss_time now); /* work.c: passes the tags to the node, if there are any */
+struct hub_work *hub_take_prefetched(struct hub *h); /* With the lock. Starts the next attempt, or returns NULL. */
 void hub_turn_takes(struct hub *hub, struct dtss_time now); /* work.c */
 /* work.c, in a turn: frees the tasks of hung attempts for their retries, and withholds their slots until they return. */
 void hub_abandon(struct hub *hub, struct dtss_time now);

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdio.h>
 #include "base/units.h"
-#include "node/worker/tune.h"
 #include "runtime/impl.h"
 
 /*
@@ -45,8 +44,7 @@ static void resume_with(struct hub *h, struct dtss_node *node, struct dtss_time 
 	h->resume.epoch = resume_info(node).epoch;
 	h->resume.stale_fence = h->resume.last_fence;
 	h->abandoned = h->resume.stale = h->resume.held;
-	if (h->tags != NULL)
-		dtss_private_retag(node, now, h->tags, h->tag_count);
+	hub_advertise(h, now);
 	hub_report_process(h);
 	(void)hub_resize(h, now); /* The count has been accepted before. */
 	hub_waiters_wake(h);

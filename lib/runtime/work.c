@@ -279,11 +279,17 @@ static const char *work_tag(const struct hub *h, const char *const *tags, size_t
 	return i < h->queues.count ? h->queues.tags[i] : tags[i - h->queues.count];
 }
 
+void hub_advertise(struct hub *h, struct dtss_time now)
+{
+	if (h->tags != NULL)
+		dtss_private_retag(h->node, now, h->tags, h->tag_count + (size_t)h->has_stuck_tag);
+}
+
 static int work_retag(struct hub *h, const char *const *tags, size_t own_count)
 {
 	const size_t count = h->queues.count + own_count;
 	size_t size = (count + 1) * sizeof *tags, i;
-	const char **copy;
+	const char **copy, **previous = h->tags;
 	char *text;
 
 	if (count >= DTSS_WORKER_TAGS_MAX)
@@ -296,10 +302,11 @@ static int work_retag(struct hub *h, const char *const *tags, size_t own_count)
 	text = (char *)(copy + count + 1);
 	for (i = 0; i < count; i++)
 		copy[i] = work_append(&text, work_tag(h, tags, i));
-	dtss_private_retag(h->node, dtss_now(), copy, count);
-	free((void *)h->tags);
+	copy[count] = DTSS_TAG_STUCK;
 	h->tags = copy;
 	h->tag_count = count;
+	hub_advertise(h, dtss_now());
+	free((void *)previous);
 	return 0;
 }
 

@@ -101,9 +101,9 @@ struct app_waiter {
 	pthread_cond_t wake;
 	uint64_t task;
 	uint64_t deadline_ns;
-	struct dtss_job *job; /* whose handler waits, or NULL */
-	int is_checked;       /* 1: the checks that are needed only once have passed */
-	int stuck_checks;     /* consecutive checks that have found a deadlock across processes */
+	struct dtss_job *job;               /* whose handler waits, or NULL */
+	int is_checked;                     /* 1: the checks that are needed only once have passed */
+	struct hub_handler_wait in_handler; /* only if job is set */
 };
 
 /* Ready jobs that the worker has handlers for; see worker.c. */
@@ -143,9 +143,7 @@ struct dtss_app {
 	int worker_error; /* why the worker cannot take jobs */
 	int failure;      /* why the app cannot run jobs, while that lasts */
 	struct app_waiter *waiters;
-	uint64_t waits_serial; /* changes whenever a handler begins or ends a wait */
-	uint64_t warn_ns;      /* No lack of room is logged before this time. */
-	int is_stuck;
+	uint64_t warn_ns;         /* No lack of room is logged before this time. */
 	int declines;             /* consecutive jobs without a handler */
 	struct app_survey survey; /* the last one */
 	struct hub_ask survey_ask;
@@ -214,10 +212,6 @@ int app_failure_check(struct dtss_app *app);
 
 /* wait.c */
 void app_waiters_wake(struct dtss_app *app); /* with the lock */
-
-/* deadlock.c: both return DTSS_E_STATE if the handler's wait cannot succeed. Call them without the lock. */
-int app_check_cycle(const struct dtss_job *job, uint64_t task);
-int app_check_deadlock(struct dtss_app *app, struct app_waiter *waiter);
 
 /* worker.c */
 /* Names the calling thread's job, if it came from the app's store. detach is the option of the submission. */

@@ -5,7 +5,6 @@
 /* Threads that wait for jobs. */
 
 #define WAIT_FIRST_READ_MS 2000 /* Even a shorter wait gives the scheduler this long to report a finished job. */
-#define WAIT_DEADLOCK_MS 500    /* between two checks in a handler */
 
 void app_waiters_wake(struct dtss_app *app)
 {
@@ -20,14 +19,18 @@ static const char *wait_hint(const struct dtss_app *app)
 	return app->is_alone && app->thread_count == 0 ? "; no worker runs until you call dtss_app_start()" : "";
 }
 
-/* A handler must not wait for a job that needs a limit which the handler holds. The wait itself reports other errors. */
-static int wait_check_limits(struct dtss_app *app, const struct dtss_job *job, uint64_t task)
+/* A handler must not wait for a job that needs the handler's own job or one of its limits. The wait reports other errors. */
+static int wait_check_job(struct dtss_app *app, const struct dtss_job *job, uint64_t task)
 {
 	struct hub_text *text;
-	int rc = app_check_cycle(job, task);
+	int rc = 0;
 
-	if (rc < 0)
-		return rc;
+	if (task == job->work->task)
+		return app_fail(DTSS_E_STATE, "job %" PRIu64 " cannot wait for itself", task);
+	if (hub_wait_is_cycle(app->hub, job->work->task, task))
+		return app_fail(DTSS_E_STATE,
+				"deadlock: job %" PRIu64 " depends on job %" PRIu64 ", which is waiting for it", task,
+				job->work->task);
 	text = malloc(sizeof *text);
 	if (text == NULL)
 		return app_no_memory();
@@ -40,16 +43,40 @@ static int wait_check_limits(struct dtss_app *app, const struct dtss_job *job, u
 /* The checks need the scheduler. Without a connection they are postponed, because they would outlast the timeout. */
 static int wait_check(struct dtss_app *app, struct app_waiter *waiter)
 {
-	int rc;
+	int is_connected, rc;
 
 	pthread_mutex_lock(&app->hub->lock);
-	rc = hub_is_connected(app->hub);
+	is_connected = hub_is_connected(app->hub);
 	pthread_mutex_unlock(&app->hub->lock);
-	if (rc == 0)
+	if (is_connected && !waiter->is_checked) {
+		waiter->is_checked = 1;
+		if ((rc = wait_check_job(app, waiter->job, waiter->task)) < 0)
+			return rc;
+	}
+	if (!hub_handler_wait_is_deadlocked(app->hub, &waiter->in_handler))
 		return 0;
-	rc = waiter->is_checked ? 0 : wait_check_limits(app, waiter->job, waiter->task);
-	waiter->is_checked = 1;
-	return rc < 0 ? rc : app_check_deadlock(app, waiter);
+	return app_fail(DTSS_E_STATE,
+			"deadlock: job %" PRIu64 " cannot finish, because every worker thread is waiting for a job; "
+			"start more threads, or submit a follow-up job with options.after instead of waiting",
+			waiter->task);
+}
+
+static int wait_has_handler(void *app, const char *name)
+{
+	return app_handler_find(app, name) != NULL;
+}
+
+static void wait_begin_in_handler(struct dtss_app *app, struct app_waiter *waiter)
+{
+	waiter->in_handler = (struct hub_handler_wait){ .task = waiter->task,
+							.waiter = waiter->job->work->task,
+							.deadline_ns = waiter->deadline_ns,
+							.peers_ms = HUB_DEADLOCK_MS,
+							.is_private = app->is_alone,
+							.wake = app->is_alone ? &waiter->wake : NULL,
+							.handles = wait_has_handler,
+							.ctx = app };
+	hub_handler_wait_begin(app->hub, &waiter->in_handler);
 }
 
 /* With the lock. Returns 0 when the call is done. */
@@ -69,7 +96,7 @@ static int wait_until_done(struct dtss_app *app, struct app_waiter *waiter, stru
 			pthread_mutex_unlock(&app->lock);
 			rc = wait_check(app, waiter);
 			pthread_mutex_lock(&app->lock);
-			check_ns = app_deadline_ns(app->closing ? 0 : WAIT_DEADLOCK_MS);
+			check_ns = app->closing ? 0 : waiter->in_handler.check_ns;
 		}
 		if (call->done || rc < 0)
 			return call->done ? 0 : rc;
@@ -89,14 +116,15 @@ static int wait_until_done(struct dtss_app *app, struct app_waiter *waiter, stru
 static int wait_for_call(struct dtss_app *app, struct app_call *call, int timeout_ms)
 {
 	struct app_waiter waiter = { .task = call->task, .deadline_ns = app_deadline_ns(timeout_ms) }, **link;
-	int rc, was_stuck = 0;
+	int rc;
 
 	waiter.job = app_current_job(app);
 	pthread_cond_init(&waiter.wake, &app->hub->clock);
+	if (waiter.job != NULL)
+		wait_begin_in_handler(app, &waiter);
 	pthread_mutex_lock(&app->lock);
 	waiter.next = app->waiters;
 	app->waiters = call->waiter = &waiter;
-	app->waits_serial += waiter.job != NULL;
 	app_call_queue(call);
 	rc = wait_until_done(app, &waiter, call, timeout_ms);
 	call->waiter = NULL;
@@ -106,15 +134,10 @@ static int wait_for_call(struct dtss_app *app, struct app_call *call, int timeou
 	for (link = &app->waiters; *link != &waiter; link = &(*link)->next)
 		;
 	*link = waiter.next;
-	if (waiter.job != NULL) {
-		app->waits_serial++;
-		was_stuck = app->is_stuck;
-		app->is_stuck = 0;
-	}
 	pthread_mutex_unlock(&app->lock);
+	if (waiter.job != NULL)
+		hub_handler_wait_end(app->hub, &waiter.in_handler);
 	pthread_cond_destroy(&waiter.wake);
-	if (was_stuck)
-		(void)app_offer(app); /* Without memory, the tag goes with the next offer. */
 	return rc;
 }
 

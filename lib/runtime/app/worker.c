@@ -93,7 +93,7 @@ int dtss_app_handle(struct dtss_app *app, const char *name, int (*handler)(struc
 
 int app_offer(struct dtss_app *app)
 {
-	const char *tags[APP_TAGS_MAX + 3 + APP_PREFERRED_MAX];
+	const char *tags[APP_TAGS_MAX + 2 + APP_PREFERRED_MAX];
 	size_t count = app->tag_count + 1;
 	struct app_survey survey;
 	int slots, rc;
@@ -102,8 +102,6 @@ int app_offer(struct dtss_app *app)
 	pthread_mutex_lock(&app->offer_lock);
 	pthread_mutex_lock(&app->lock);
 	slots = app->closing ? 0 : app->thread_count;
-	if (app->is_stuck)
-		tags[count++] = DTSS_TAG_STUCK;
 	survey = app->survey;
 	pthread_mutex_unlock(&app->lock);
 	if (app->prefetch_tag[0] != '\0')

@@ -677,6 +677,38 @@ START_TEST(a_wait_fails_if_all_threads_wait_for_children)
 }
 END_TEST
 
+#define LONG_CHAIN 150 /* The search of the dependencies reads only 100 jobs. */
+
+static int wait_for_long_chain(struct dtss_job *job, void *ctx)
+{
+	dtss_task_id last = app_add("echo", "", NULL);
+
+	for (int i = 1; i < LONG_CHAIN; i++)
+		last = app_add("echo", "", JOB_OPTIONS(.after = &last, .after_count = 1));
+	RETURNS(dtss_app_wait(app, last, APP_WAIT_MS), DTSS_E_STATE, "every worker thread");
+	return app_echo(job, ctx);
+}
+
+START_TEST(a_wait_fails_if_a_long_chain_needs_its_thread)
+{
+	app_result_is(run(wait_for_long_chain, 1, "done", NULL), "done");
+}
+END_TEST
+
+static int wait_for_expiring_child(struct dtss_job *job, void *ctx)
+{
+	const dtss_task_id child = app_add("echo", "", JOB_OPTIONS(.spec = JOB_SPEC(.start_deadline_ms = 2000)));
+
+	RETURNS(dtss_app_wait(app, child, APP_WAIT_MS), DTSS_E_FAILED, "");
+	return app_echo(job, ctx);
+}
+
+START_TEST(a_wait_for_a_job_that_expires_is_no_deadlock)
+{
+	app_result_is(run(wait_for_expiring_child, 1, "done", NULL), "done");
+}
+END_TEST
+
 static int wait_for_itself(struct dtss_job *job, void *ctx)
 {
 	dtss_task_id self = dtss_job_id(job), dependent;
@@ -783,6 +815,8 @@ static void add_tests(TCase *tcase)
 	tcase_add_loop_test(tcase, a_repeated_step_name_is_fatal, 0, 2);
 	tcase_add_test(tcase, recording_a_step_keeps_those_of_earlier_attempts);
 	tcase_add_loop_test(tcase, a_wait_fails_if_all_threads_wait_for_children, 1, 4);
+	tcase_add_test(tcase, a_wait_fails_if_a_long_chain_needs_its_thread);
+	tcase_add_test(tcase, a_wait_for_a_job_that_expires_is_no_deadlock);
 	tcase_add_loop_test(tcase, a_job_cannot_wait_for_itself_or_its_dependent, 0, 2);
 	tcase_add_test(tcase, a_wait_goes_on_while_another_thread_can_become_free);
 	tcase_add_test(tcase, a_retry_cannot_wait_for_its_original);
