@@ -194,6 +194,30 @@ void groups_settle(struct dtss_sched *s)
 			group_settle(s, v->group);
 }
 
+/* S14: returns 1 if a dependency outside the task's group has just failed, and its dependents are not resolved yet. */
+static int has_unresolved_failure(const struct dtss_sched *s, const struct task *t)
+{
+	for (uint32_t i = 0; i < t->dep_count; i++) {
+		const struct dep *d = &t->deps[i];
+		struct dtss_after after = { { 0 }, 0, 0 };
+
+		if (!d->parent || d->when >= AFTER_SINGLE)
+			continue;
+		after.task.v = d->parent->ready.id;
+		if (group_unmet_by(s, group_name(t->group), &after, d->when))
+			return 1;
+	}
+	return 0;
+}
+
+/* Returns 1 if a task that is skipped because of the group it waits for counts as a failure of its own group. */
+static int skip_is_unmet(const struct dtss_sched *s, const struct task *t)
+{
+	if (!t->group)
+		return 0;
+	return t->group != t->kin->group || (t->kin->wait_rule == WAIT_SKIPS && has_unresolved_failure(s, t));
+}
+
 /* Those of one group that wait for nothing else. 1: all of them; 0: the budget is over; DTSS_E_NOMEM. */
 static int group_tell(struct dtss_sched *s, struct dtss_time now, const struct group *g, size_t *budget)
 {
@@ -214,7 +238,7 @@ static int group_tell(struct dtss_sched *s, struct dtss_time now, const struct g
 		*budget -= 1;
 		if (skip && !k->handler) {
 			k->links.flow |= k->wait_rule == WAIT_SKIPS ? FLOW_GROUP_UNSUCCESSFUL : FLOW_AFTER_FAILURE;
-			k->links.unmet = t->group && t->group != g;
+			k->links.unmet = (uint64_t)skip_is_unmet(s, t);
 		}
 		if (skip)
 			task_move(s, now, t, DTSS_TASK_SKIPPED, k->handler ? DTSS_CAUSE_NONE : DTSS_CAUSE_DEPENDENCY);

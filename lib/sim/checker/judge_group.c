@@ -154,7 +154,8 @@ void judge_finals_end(struct sim *s)
 void judge_team_skipped(struct sim *s, uint64_t id)
 {
 	const struct judge_task *t = judge_task(s, id);
-	int outside = 0, other = t->flow.is_skipped_by_group; /* Its own group is a cause like a dependency inside. */
+	/* If it is unknown whether a dependency was met, the awaited group may be the only cause. */
+	int outside = 0, other = t->flow.is_skipped_by_group && !judge_doomed(s, t);
 
 	for (uint32_t i = 0; t->run && i < t->after_count; i++) {
 		const struct judge_task *parent = judge_task(s, t->after[i]);

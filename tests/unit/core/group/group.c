@@ -324,6 +324,32 @@ START_TEST(a_retry_that_would_close_a_cycle_is_refused)
 }
 END_TEST
 
+/* Both groups end at once. The first one skips the outside dependency, whose dependents are not resolved until the next tick. */
+START_TEST(a_failure_outside_counts_although_the_group_skips_the_task_first)
+{
+	static const struct dtss_pair in_day = { "group", "day" };
+	struct dtss_task_spec outside = member("outside", NULL, "day"), last = member("last", &in_night, "night");
+	dtss_task_id day = submit("a", &in_day, NULL), night = submit("b", &in_night, NULL);
+	struct dtss_after after = { { 0 }, 0, 0 };
+	struct group_state state;
+
+	outside.allow = last.allow = 0;
+	after.task = engine_submit(&e, &outside);
+	last.after = &after;
+	last.after_count = 1;
+	engine_submit(&e, &last);
+	close_group("day");
+
+	ck_assert_int_eq(dtss_sched_cancel(e.s, e.now, day, NULL), 0);
+	ck_assert_int_eq(dtss_sched_cancel(e.s, e.now, night, NULL), 0);
+	ck_assert_int_eq(dtss_sched_tick(e.s, e.now), 0);
+	engine_pump(&e);
+	expect("night", DTSS_TASK_SKIPPED, 1, 2);
+	ck_assert_int_eq(group_state_get(e.s, "night", &state), 0);
+	ck_assert_uint_eq(state.unmet, 1);
+}
+END_TEST
+
 Suite *suite_unit_group(void)
 {
 	Suite *s = suite_create("unit/group");
@@ -344,6 +370,7 @@ Suite *suite_unit_group(void)
 	tcase_add_test(tcase, two_groups_cannot_wait_for_each_other);
 	tcase_add_test(tcase, a_singleton_waits_for_every_older_task_of_its_name_in_a_cycle_too);
 	tcase_add_test(tcase, a_retry_that_would_close_a_cycle_is_refused);
+	tcase_add_test(tcase, a_failure_outside_counts_although_the_group_skips_the_task_first);
 	suite_add_tcase(s, tcase);
 	return s;
 }
