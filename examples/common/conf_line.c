@@ -4,6 +4,7 @@
 #include <ctype.h>
 #include <string.h>
 #include "common/saved.h"
+#include "common/text_file.h"
 
 static int begins_comment(const char *text)
 {
@@ -65,7 +66,7 @@ const char *conf_line_read(char *line, struct conf_line *ret)
 	ret->key = saved_trim(key);
 	refusal = read_value(saved_trim(equals + 1), &ret->value);
 	if (!refusal && (!saved_is_utf8(ret->key) || !saved_is_utf8(ret->value)))
-		refusal = "the line is not valid UTF-8 (it may be Windows-1252); save the file as UTF-8";
+		refusal = TEXT_FILE_NOT_UTF8;
 	return refusal;
 }
 

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,6 +14,7 @@
 #include "common/os/host.h"
 #include "common/os/libc.h"
 #include "common/saved.h"
+#include "common/text_file.h"
 
 int files_standard(void)
 {
@@ -76,6 +78,20 @@ static int file_too_long(const char *path, size_t max, struct problem *p)
 			   max / 1048576);
 }
 
+/* Like fread(), but also waits for a standard input that another process has made non-blocking. */
+static size_t file_fill(FILE *file, char *buffer, size_t size)
+{
+	struct pollfd input = { .fd = fileno(file), .events = POLLIN };
+	size_t len = fread(buffer, 1, size, file);
+
+	while (len < size && ferror(file) && errno == EAGAIN) {
+		clearerr(file);
+		(void)poll(&input, 1, -1);
+		len += fread(buffer + len, 1, size - len, file);
+	}
+	return len;
+}
+
 /* Counts the bytes that remain, up to a little more than max. */
 static size_t file_skip(FILE *file, size_t max)
 {
@@ -83,7 +99,7 @@ static size_t file_skip(FILE *file, size_t max)
 	size_t len = 0, got = 1;
 
 	while (len <= max && got > 0)
-		len += got = fread(buffer, 1, sizeof buffer, file);
+		len += got = file_fill(file, buffer, sizeof buffer);
 	return len;
 }
 
@@ -104,7 +120,7 @@ static char *file_contents(FILE *file, size_t expected, size_t max, size_t *ret_
 			return NULL;
 		}
 		text = grown;
-		len += fread(text + len, 1, room + 1 - len, file);
+		len += file_fill(file, text + len, room + 1 - len);
 		if (len <= room || room == max)
 			break;
 	}
@@ -113,9 +129,14 @@ static char *file_contents(FILE *file, size_t expected, size_t max, size_t *ret_
 	return text;
 }
 
+const char *file_display_name(const char *path)
+{
+	return path ? path : "stdin";
+}
+
 int file_read(const char *path, size_t max, char **ret_text, size_t *ret_len, struct problem *p)
 {
-	FILE *file = fopen(path, "re");
+	FILE *file = path ? fopen(path, "re") : stdin;
 	struct stat st;
 	off_t size = file && fstat(fileno(file), &st) == 0 && S_ISREG(st.st_mode) ? st.st_size : 0;
 	size_t len = 0;
@@ -123,10 +144,10 @@ int file_read(const char *path, size_t max, char **ret_text, size_t *ret_len, st
 	int rc = 0;
 
 	if (size > (off_t)max || len > max)
-		rc = file_too_long(path, max, p);
+		rc = file_too_long(file_display_name(path), max, p);
 	else if (!text || ferror(file))
-		rc = problem_set(p, DTSS_E_IO, "cannot read %s: %s", path, strerror(errno));
-	if (file)
+		rc = problem_set(p, DTSS_E_IO, "cannot read %s: %s", file_display_name(path), strerror(errno));
+	if (file && path)
 		fclose(file);
 	if (rc != 0) {
 		free(text);
@@ -178,7 +199,7 @@ int token_read(struct token *token, const char *path, struct problem *p)
 	char *text = NULL;
 	struct stat st;
 	size_t len;
-	int rc = saved_read(path, CONFIG_BYTES_MAX, &text, &len, p);
+	int rc = text_file_read(path, CONFIG_BYTES_MAX, &text, &len, p);
 	char *rest = text, *line = NULL;
 
 	if (rc != 0)

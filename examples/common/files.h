@@ -37,7 +37,9 @@ int token_set(struct token *token, const char *text, struct problem *p);
 /* 1 when text is the token. Takes the same time whatever text says. */
 int token_equals(const struct token *token, const char *text);
 
-/* The whole of a small file, with a NUL behind it; the caller frees it. */
+/* Returns the name of a file for messages: its path, or "stdin" if path is NULL. */
+const char *file_display_name(const char *path);
+/* Reads a whole file of at most max bytes, or standard input if path is NULL, and adds a NUL. The caller frees the text. */
 int file_read(const char *path, size_t max, char **ret_text, size_t *ret_len, struct problem *p);
 /* Reads the start of a file with a single read(2), as /proc needs, and adds a NUL. Returns the length, or -1 with errno. */
 ssize_t file_head(const char *path, char *buf, size_t cap);

@@ -3,65 +3,9 @@
 
 #include <stdint.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
-#include "common/files.h"
+#include "common/text_file.h"
 #include "common/utf8.h"
-
-#define MARK "\xEF\xBB\xBF"
-
-/* ---- the encoding ---- */
-
-/* What the first bytes, or a NUL in every second or fourth, say; NULL: nothing of the kind. */
-static const char *wide_encoding(const char *text, size_t len)
-{
-	size_t nuls[2] = { 0, 0 };
-
-	if (len >= 4 && (memcmp(text, "\xFF\xFE\0\0", 4) == 0 || memcmp(text, "\0\0\xFE\xFF", 4) == 0))
-		return "UTF-32";
-	if (len >= 2 && (memcmp(text, "\xFF\xFE", 2) == 0 || memcmp(text, "\xFE\xFF", 2) == 0))
-		return "UTF-16";
-	for (size_t i = 0; i < len; i++)
-		nuls[i % 2] += text[i] == '\0';
-	if (nuls[0] + nuls[1] == 0 || nuls[0] + nuls[1] < len / 4)
-		return NULL;
-	return nuls[0] > 0 && nuls[1] > 0 ? "UTF-32" : "UTF-16";
-}
-
-static int refuse_encoding(const char *path, const char *text, size_t len, struct problem *p)
-{
-	const char *wide = wide_encoding(text, len);
-	size_t line = 1;
-
-	if (wide)
-		return problem_set(p, DTSS_E_INVALID, "%s is encoded in %s; save it as UTF-8", path, wide);
-	for (const char *at = text; *at; at++)
-		line += *at == '\n' || (*at == '\r' && at[1] != '\n');
-	return problem_set(p, DTSS_E_INVALID, "%s:%zu: unexpected NUL byte; the file must be UTF-8 text", path, line);
-}
-
-int saved_read(const char *path, size_t max, char **ret_text, size_t *ret_len, struct problem *p)
-{
-	char *text = NULL;
-	size_t len = 0;
-	int rc = file_read(path, max, &text, &len, p);
-
-	if (rc != 0)
-		return rc;
-	if (strlen(text) != len || wide_encoding(text, len < 4 ? len : 4)) {
-		rc = refuse_encoding(path, text, len, p);
-		free(text);
-		return rc;
-	}
-	if (strncmp(text, MARK, strlen(MARK)) == 0) {
-		len -= strlen(MARK);
-		memmove(text, text + strlen(MARK), len + 1);
-		memset(text + len, 0, strlen(MARK)); /* it may be a secret */
-	}
-	*ret_text = text;
-	*ret_len = len;
-	return 0;
-}
 
 int saved_is_utf8(const char *text)
 {
@@ -89,7 +33,7 @@ char *saved_line(char **rest)
 
 size_t saved_blank(const char *text)
 {
-	static const char *const wide[] = { "\xC2\xA0", "\xE2\x80\x8B", "\xE3\x80\x80", MARK };
+	static const char *const wide[] = { "\xC2\xA0", "\xE2\x80\x8B", "\xE3\x80\x80", BYTE_ORDER_MARK };
 
 	if ((unsigned char)text[0] < 0x80)
 		return text[0] == ' ' || (text[0] >= '\t' && text[0] <= '\r');

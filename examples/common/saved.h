@@ -6,12 +6,10 @@
 #include "common/problem.h"
 
 /*
- * Text files as people save them. Editors put a byte-order mark in front, systems end their lines with LF, CR LF or CR,
- * spreadsheets put quotes around what they save, and what is copied from a web page has blanks that only look like one.
+ * The contents of text that people have typed or pasted; common/text_file.h reads it from a file. Spreadsheets put quotes
+ * around what they save, and text from a web page has characters that only look like blanks, quotes or dashes.
  */
 
-/* As file_read(), without the mark. A text in UTF-16 or UTF-32 is refused by that name, and one with a NUL by its line. */
-int saved_read(const char *path, size_t max, char **ret_text, size_t *ret_len, struct problem *p);
 /* Takes the next line off *rest, without its end; NULL: there is none. */
 char *saved_line(char **rest);
 /* How many bytes of a blank, or of a mark where files were joined, the text begins with: 0: none. */
@@ -25,7 +23,6 @@ char *saved_unquote(char *text);
 /* 1: the text is UTF-8. */
 int saved_is_utf8(const char *text);
 
-#define SAVED_NOT_UTF8 "invalid UTF-8; the file may use another encoding such as Windows-1252, so save it as UTF-8"
 #define SAVED_RETYPE "delete it, or retype it in a plain text editor"
 #define SAVED_NAME_MAX 48
 

@@ -13,6 +13,7 @@
 #include "common/files.h"
 #include "common/output.h"
 #include "common/saved.h"
+#include "common/text_file.h"
 #include "common/tool.h"
 
 #define TOOL_S 180 /* A restart first waits for the service to stop, which systemd limits to 90 seconds. */
@@ -67,7 +68,7 @@ static int check_drop_in(const char *path, const char *user, struct problem *p)
 	const char *value;
 	char *text;
 	size_t len;
-	int rc = saved_read(path, CONFIG_BYTES_MAX, &text, &len, p);
+	int rc = text_file_read(path, CONFIG_BYTES_MAX, &text, &len, p);
 
 	if (rc != 0)
 		return rc;
@@ -138,7 +139,7 @@ int system_unit_options(const char *name, char **ret, struct problem *p)
 	size_t len;
 
 	snprintf(path, sizeof path, SYSTEM_UNIT_DEFAULTS, name);
-	if (saved_read(path, CONFIG_BYTES_MAX, &text, &len, p) != 0)
+	if (text_file_read(path, CONFIG_BYTES_MAX, &text, &len, p) != 0)
 		return p->code;
 	value = last_assignment(text, "OPTIONS");
 	*ret = strdup(value ? saved_trim(saved_unquote(value)) : "");

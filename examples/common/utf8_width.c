@@ -5,15 +5,12 @@
 #include <wchar.h>
 #include "common/utf8.h"
 
-static locale_t utf8_locale; /* 0 if the system has none; uselocale() then changes nothing */
+static locale_t utf8_locale; /* 0 if the system lacks it; uselocale() then changes nothing */
 
-/* The output is UTF-8 whatever the user's locale is, so that locale is only a fallback. */
-static void find_locale(void)
+/* The output is UTF-8 whatever the user's locale is. */
+static void load_locale(void)
 {
-	static const char *const names[] = { "C.UTF-8", "en_US.UTF-8", "" };
-
-	for (size_t i = 0; !utf8_locale && i < sizeof names / sizeof names[0]; i++)
-		utf8_locale = newlocale(LC_CTYPE_MASK, names[i], (locale_t)0);
+	utf8_locale = newlocale(LC_CTYPE_MASK, "C.UTF-8", (locale_t)0);
 }
 
 unsigned utf8_cells(uint32_t point)
@@ -24,7 +21,7 @@ unsigned utf8_cells(uint32_t point)
 
 	if (point < 0x80)
 		return 1;
-	(void)pthread_once(&once, find_locale);
+	(void)pthread_once(&once, load_locale);
 	previous = uselocale(utf8_locale);
 	cells = wcwidth((wchar_t)point);
 	(void)uselocale(previous);

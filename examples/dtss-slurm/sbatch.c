@@ -1,44 +1,35 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtss-slurm/request.h"
 
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+#include "common/text_file.h"
 #include "dtss-slurm/jobs.h"
 #include "dtss/client/key.h"
 
 #define SCRIPT_BYTES_MAX 131000 /* encoded; Linux limits an environment variable to 128 KiB */
 #define DIRECTIVE "#SBATCH"
-#define BYTE_ORDER_MARK "\xef\xbb\xbf"
 
-/* Returns the script without a byte order mark, and with LF line ends if its first line ends with CRLF. NULL reads stdin. */
+/* Returns the script. NULL reads stdin. Unless its first line ends with a CR, any CR is data, as in a here-document. */
 static char *script_read(const char *path)
 {
-	FILE *file = path ? fopen(path, "re") : stdin;
-	char *script = lasting(SCRIPT_BYTES_MAX + 2), *end;
-	const size_t len = file ? fread(script, 1, SCRIPT_BYTES_MAX + 1, file) : 0;
+	struct problem p;
+	char *text, *script;
+	size_t len;
+	const int rc = text_file_read_unconverted(path, SCRIPT_BYTES_MAX, &text, &len, &p);
 
-	if (!file || ferror(file))
-		fail("cannot read %s: %s", path ? path : "standard input", strerror(errno));
-	if (path)
-		(void)fclose(file);
-	if (len > SCRIPT_BYTES_MAX)
+	if (rc == DTSS_E_TOO_BIG)
 		fail("the script is larger than %d bytes; submit a short one that calls it", SCRIPT_BYTES_MAX);
-	if (strlen(script) != len)
-		fail("the script is not a text file; to run a program, use --wrap");
-	if (strncmp(script, BYTE_ORDER_MARK, strlen(BYTE_ORDER_MARK)) == 0)
-		script += strlen(BYTE_ORDER_MARK);
+	if (rc != 0)
+		fail("%s%s", p.sentence, rc == DTSS_E_INVALID ? "; to run a program, use --wrap" : "");
+	script = text_of("%s", text);
+	free(text);
 	if (strncmp(script, "#!", 2) != 0)
 		fail("the script %s; its first line must name an interpreter, such as #!/bin/sh",
 		     script[0] ? "does not start with #!" : "is empty");
-	if (script[strcspn(script, "\r\n")] != '\r')
-		return script;
-	end = script;
-	for (const char *at = script; *at; at++)
-		if (at[0] != '\r' || at[1] != '\n')
-			*end++ = *at;
-	*end = '\0';
+	if (script[strcspn(script, "\r\n")] == '\r')
+		(void)text_file_convert_line_endings(script);
 	return script;
 }
 

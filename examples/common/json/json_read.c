@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "common/nearest.h"
+#include "common/text_file.h"
 
 #define SHOWN_MAX 80 /* bytes of a value that is refused: a longer one hides the sentence */
 
@@ -93,16 +94,15 @@ static int has_nul(struct problem *p, const char *text, size_t len)
 json_t *json_read_text(struct json_reader *r, const char *text, size_t len)
 {
 	const size_t flags = JSON_REJECT_DUPLICATES | JSON_DECODE_ANY | JSON_ALLOW_NUL;
+	const size_t mark_len = byte_order_mark_len(text, len);
 	json_error_t error;
 	size_t blank = 0; /* no further than len: a body of many lines has more behind it */
 	json_t *value;
 
 	if (has_nul(&r->problem, text, len))
 		return NULL;
-	if (len >= 3 && memcmp(text, "\xEF\xBB\xBF", 3) == 0) { /* a byte-order mark: the body was a file */
-		text += 3;
-		len -= 3;
-	}
+	text += mark_len; /* The body may have been a file. */
+	len -= mark_len;
 	while (blank < len && strchr(" \t\r\n", text[blank]))
 		blank++;
 	if (blank == len) {

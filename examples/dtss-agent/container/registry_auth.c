@@ -11,7 +11,7 @@
 #include <strings.h>
 #include <unistd.h>
 #include "common/log.h"
-#include "common/saved.h"
+#include "common/text_file.h"
 #include "dtss-agent/base/limits.h"
 
 #define HUB_SERVER "https://index.docker.io/v1/"
@@ -293,7 +293,7 @@ void registry_auth_begin(struct registry_auth *auth, const char *image, uint64_t
 	*auth = (struct registry_auth){ .state = REGISTRY_AUTH_BUSY };
 	auth_server_of(image, auth->server);
 	auth_path_of(image, auth->server, auth->path);
-	if (auth_config_path(path) && saved_read(path, DOCKER_CONFIG_MAX, &text, &len, &problem) != 0)
+	if (auth_config_path(path) && text_file_read(path, DOCKER_CONFIG_MAX, &text, &len, &problem) != 0)
 		auth_fail(auth, "%s", problem.sentence);
 	else if (!text || text[strspn(text, BLANKS)] == '\0')
 		auth->state = REGISTRY_AUTH_DONE;

@@ -12,6 +12,7 @@
 #include <unistd.h>
 #include "common/log.h"
 #include "common/saved.h"
+#include "common/text_file.h"
 
 /* Architectures whose IDs once had 16 bits have a second system call. */
 #ifdef SYS_setgroups32
@@ -203,7 +204,7 @@ int accounts_read(struct accounts *accounts, const char *path, int allow_root, c
 	size_t len;
 	int rc = 0;
 
-	if (saved_read(path, USERS_FILE_MAX, &text, &len, &problem) != 0) {
+	if (text_file_read(path, USERS_FILE_MAX, &text, &len, &problem) != 0) {
 		snprintf(refusal, 256, "--users-file: %.240s", problem.sentence);
 		return -1;
 	}

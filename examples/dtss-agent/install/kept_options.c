@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
-#include "common/saved.h"
+#include "common/text_file.h"
 #include "dtss-agent/install/service_files.h"
 
 #define KEPT_OPTIONS_MAX 1024
@@ -98,7 +98,7 @@ int kept_options_apply(struct settings *s, const struct options *parser)
 
 	if (s->uses_defaults || (access(SERVICE_OPTIONS_FILE, F_OK) != 0 && errno == ENOENT))
 		return 0;
-	if (saved_read(SERVICE_OPTIONS_FILE, CONFIG_BYTES_MAX, &text, &len, &p) != 0)
+	if (text_file_read(SERVICE_OPTIONS_FILE, CONFIG_BYTES_MAX, &text, &len, &p) != 0)
 		return refuse(p.sentence);
 	line = strstr(text, "\n" SERVICE_OPTIONS_START);
 	if (line)

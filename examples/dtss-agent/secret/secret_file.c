@@ -9,13 +9,13 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include "common/text_file.h"
 #include "dtss-agent/exec/fault.h"
 
 #define NAME_CHARACTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_"
 #define ENCODED_SIZE (3 * DTSS_NAME_LEN_MAX + 1)
 #define RELATIVE_SIZE (ENCODED_SIZE + DTSS_NAME_LEN_MAX + sizeof "dtss..")
 #define FD_PATH_SIZE 32
-#define BOM "\xef\xbb\xbf"
 
 int secret_refuse(char detail[DTSS_DETAIL_LEN_MAX + 1], const char *name, const char *format, ...)
 {
@@ -85,10 +85,10 @@ static ssize_t read_bytes(int file, char value[SECRET_BUFFER_SIZE])
 /* Removes what an editor or echo adds: a byte order mark, and one line ending. Returns the new length. */
 static size_t trim(char *value, size_t len)
 {
-	if (len >= strlen(BOM) && memcmp(value, BOM, strlen(BOM)) == 0) {
-		len -= strlen(BOM);
-		memmove(value, value + strlen(BOM), len);
-	}
+	const size_t mark_len = byte_order_mark_len(value, len);
+
+	len -= mark_len;
+	memmove(value, value + mark_len, len);
 	if (len > 0 && value[len - 1] == '\n')
 		len -= len > 1 && value[len - 2] == '\r' ? 2 : 1;
 	value[len] = '\0';

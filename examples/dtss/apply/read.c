@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "common/json/json_container.h"
-#include "common/saved.h"
+#include "common/text_file.h"
 #include "dtss/schedule/schedules.h"
 #include "dtss/spec/fresh_tasks.h"
 #include "dtss/view/view.h"
@@ -112,13 +112,24 @@ static int skip(struct deployment *d, const char *path, const struct node *name)
 	return 0;
 }
 
+static int has_line_with_prefix(const char *text, const char *prefix)
+{
+	for (const char *at = text; (at = strstr(at, prefix)); at++)
+		if (at == text || at[-1] == '\n' || at[-1] == '\r')
+			return 1;
+	return 0;
+}
+
 /* A syntax error must not turn a workflow into data. */
 static int resembles_workflow(const char *path)
 {
-	char head[65536] = "\n";
+	char head[65536];
+	const char *start;
 
-	return file_head(path, head + 1, sizeof head - 1) > 0 && strstr(head, "\ntasks:") &&
-	       strstr(head, "\nschedule:");
+	if (file_head(path, head, sizeof head) <= 0)
+		return 0;
+	start = head + byte_order_mark_len(head, strlen(head));
+	return has_line_with_prefix(start, "tasks:") && has_line_with_prefix(start, "schedule:");
 }
 
 int apply_read(struct deployment *d, const char *path, enum apply_mode mode)
@@ -134,7 +145,7 @@ int apply_read(struct deployment *d, const char *path, enum apply_mode mode)
 
 	if (mode == APPLY_REST && apply_is_uploaded(d, path) && !resembles_workflow(path))
 		return skip(d, path, NULL);
-	if (saved_read(path, TREE_BYTES_MAX, &text, &len, &p) != 0) {
+	if (text_file_read(path, TREE_BYTES_MAX, &text, &len, &p) != 0) {
 		if (mode == APPLY_SCHEDULED)
 			return 0;
 		say("%s", p.sentence);

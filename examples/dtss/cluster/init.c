@@ -15,6 +15,7 @@
 #include "common/descriptors.h"
 #include "common/saved.h"
 #include "common/system_unit.h"
+#include "common/text_file.h"
 #include "common/token_secret.h"
 #include "dtss/cluster/certificate.h"
 #include "dtss/cluster/setup.h"
@@ -91,7 +92,7 @@ static char *read_text(const struct plan *plan, enum profile_file file)
 	char *text;
 	size_t len;
 
-	if (saved_read(plan->profile.paths[file], CONFIG_BYTES_MAX, &text, &len, &p) == 0)
+	if (text_file_read(plan->profile.paths[file], CONFIG_BYTES_MAX, &text, &len, &p) == 0)
 		return text;
 	say("%s", p.sentence);
 	return NULL;

@@ -8,7 +8,7 @@
 #include <time.h>
 #include <unistd.h>
 #include "common/descriptors.h"
-#include "common/saved.h"
+#include "common/text_file.h"
 #include "dtss/cluster/certificate.h"
 #include "dtss/cluster/setup.h"
 #include "dtss/home/profile.h"
@@ -65,7 +65,7 @@ int command_cluster_renew(struct cli *cli)
 	if (profile_find(&profile) != 0)
 		problem_set(&p, DTSS_E_INVALID, "neither XDG_CONFIG_HOME nor HOME is set to an absolute path");
 	for (size_t i = 0, len; i < LENGTH(texts) && !p.code; i++)
-		(void)saved_read(profile.paths[i], CONFIG_BYTES_MAX, texts[i], &len, &p);
+		(void)text_file_read(profile.paths[i], CONFIG_BYTES_MAX, texts[i], &len, &p);
 	if (!p.code && certificate_create(&made, &request, &ca, &p) == 0) {
 		const int is_due = cli->force || (old.until_s < now + RENEW_DAYS * DAY_S && made.until_s > old.until_s);
 		const long long days = ((is_due ? made : old).until_s - now) / DAY_S;

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 #include "common/saved.h"
+#include "common/text_file.h"
 #include "dtss/base/cli.h"
 
 void profile_at(struct profile *ret, const char *dir)
@@ -50,7 +51,7 @@ int profile_url(const struct profile *profile, char *url, size_t cap)
 
 	if (access(path, F_OK) != 0)
 		return 0;
-	if (saved_read(path, cap - 1, &text, &len, &p) != 0) {
+	if (text_file_read(path, cap - 1, &text, &len, &p) != 0) {
 		say("%s", p.sentence);
 		return -1;
 	}

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 #include "common/saved.h"
+#include "common/text_file.h"
 #include "dtss/base/cli.h"
 
 static int split(struct conf_file *file)
@@ -40,7 +41,7 @@ int conf_file_read(struct conf_file *ret, const char *path)
 	*ret = (struct conf_file){ .path = path };
 	if (access(path, F_OK) != 0 && errno == ENOENT)
 		return 0;
-	if (saved_read(path, CONFIG_BYTES_MAX, &ret->text, &len, &p) == 0)
+	if (text_file_read(path, CONFIG_BYTES_MAX, &ret->text, &len, &p) == 0)
 		return split(ret);
 	say("%s", p.sentence);
 	return -1;

@@ -9,9 +9,9 @@
 #include <strings.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "common/saved.h"
 #include "common/store_address.h"
 #include "common/system_unit.h"
+#include "common/text_file.h"
 #include "dtss/install/install.h"
 
 /* These repeat the package's unit and its postinst. */
@@ -302,7 +302,7 @@ static int parse_result(struct install *in)
 	size_t len;
 	int rc;
 
-	if (!in->new_config && saved_read(path, CONFIG_BYTES_MAX, &old, &len, &p) != 0) {
+	if (!in->new_config && text_file_read(path, CONFIG_BYTES_MAX, &old, &len, &p) != 0) {
 		say("%s", p.sentence);
 		return -1;
 	}

@@ -9,6 +9,7 @@
 #include "common/os/libc.h"
 #include "common/saved.h"
 #include "common/store_address.h"
+#include "common/text_file.h"
 #include "dtss/install/install.h"
 
 #define VARIABLE_CHARACTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_"
@@ -176,7 +177,7 @@ static int print_kept_lines(FILE *out, const struct install *in)
 		(void)fputs("# The private environment of dtssd.service; see dtss-cluster(1).\n", out);
 		return 0;
 	}
-	if (saved_read(SERVICE_ENV_FILE, CONFIG_BYTES_MAX, &text, &len, &p) != 0) {
+	if (text_file_read(SERVICE_ENV_FILE, CONFIG_BYTES_MAX, &text, &len, &p) != 0) {
 		say("%s", p.sentence);
 		return -1;
 	}

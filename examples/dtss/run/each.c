@@ -7,11 +7,11 @@
 #include <unistd.h>
 #include "common/os/libc.h"
 #include "common/saved.h"
+#include "common/text_file.h"
 #include "dtss/client/refusal.h"
 #include "dtss/view/view.h"
 #include "dtss/workflow/reader.h"
 
-#define BYTE_ORDER_MARK "\xef\xbb\xbf"
 #define EACH_BYTES_MAX 250000 /* This leaves 11 KiB of an array's specification for the command and the options. */
 #define LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
 /* The first words of commands in sqlite3 and duckdb. A space follows each. */
@@ -85,22 +85,16 @@ const char *each_misread_file(char **words, int count)
 
 static void read_input(void)
 {
-	const char *separator;
 	char *text, *line;
-	size_t len;
+	size_t len, number = 1;
 
 	items.count = items.len = 0;
-	if (file_read("/dev/stdin", JOBS_BYTES_MAX, &text, &len, &items.problem) != 0)
+	if (text_file_read(NULL, JOBS_BYTES_MAX, &text, &len, &items.problem) != 0)
 		return;
-	if (strlen(text) != len)
-		snprintf(items.problem.sentence, sizeof items.problem.sentence,
-			 "standard input has a NUL byte; expected one item per line, in UTF-8");
-	separator = strchr(text, '\n') ? "\n" : "\r";
-	for (char *rest = text + (strncmp(text, BYTE_ORDER_MARK, 3) == 0 ? 3 : 0); (line = strsep(&rest, separator));) {
-		len = strlen(line);
-		if (len > 0 && line[len - 1] == '\r')
-			line[len - 1] = '\0';
-		if (line[strspn(line, " \t\r")])
+	for (char *rest = text; !items.problem.sentence[0] && (line = strsep(&rest, "\n")); number++) {
+		if (!saved_is_utf8(line))
+			problem_set(&items.problem, DTSS_E_INVALID, "stdin:%zu: " TEXT_FILE_NOT_UTF8, number);
+		else if (line[strspn(line, " \t\r")])
 			add_item(line);
 	}
 	free(text);

@@ -12,6 +12,7 @@
 #include "common/os/libc.h"
 #include "common/rfc3339.h"
 #include "common/script.h"
+#include "common/text_file.h"
 #include "dtss/client/refusal.h"
 #include "dtss/files/files.h"
 #include "dtss/view/view.h"
@@ -240,12 +241,14 @@ static int check_directives(const struct cli *cli, char **words, int count)
 		words[count > 1 && is_listed(" sh bash ", path_last_part(words[0]), strlen(path_last_part(words[0])))];
 	FILE *file = is_file(script, R_OK) ? fopen(script, "re") : NULL;
 	char head[SCRIPT_HEAD_BYTES] = "";
+	const char *start;
 
 	if (!file)
 		return 0;
 	(void)!fread(head, 1, sizeof head - 1, file);
 	(void)fclose(file);
-	if (!has_directives(head + strspn(head, "\r\n")))
+	start = head + byte_order_mark_len(head, sizeof head);
+	if (!has_directives(start + strspn(start, "\r\n")))
 		return 0;
 	return refuse_request(
 		cli->task, DTSS_WARNING_IGNORED_DIRECTIVE,

@@ -9,6 +9,7 @@
 #include <strings.h>
 #include "common/saved.h"
 #include "common/text.h"
+#include "common/text_file.h"
 #include "dtss/schedule/crontab_command.h"
 #include "dtss/spec/shell_text.h"
 
@@ -315,7 +316,7 @@ int crontab_next(struct crontab *tab, struct crontab_line *ret_line)
 	if (!text[0] || text[0] == '#')
 		return 1;
 	if (!saved_is_utf8(text))
-		rc = problem_set(&tab->problem, -1, SAVED_NOT_UTF8);
+		rc = problem_set(&tab->problem, -1, TEXT_FILE_NOT_UTF8);
 	else
 		rc = crontab_is_job(text) ? read_job(tab, text, ret_line) : read_variable(tab, text, ret_line);
 	if (rc != 0)

@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include "common/saved.h"
+#include "common/text_file.h"
 #include "common/zoneinfo.h"
 #include "dtss/output/warn.h"
 #include "dtss/run/mistakes.h"
@@ -325,7 +326,7 @@ static int read_lines(struct import *im, int system)
 	size_t len;
 	int rc;
 
-	if (saved_read(strcmp(im->file, "-") == 0 ? "/dev/stdin" : im->file, CRONTAB_BYTES_MAX, &text, &len, &p) != 0) {
+	if (text_file_read(strcmp(im->file, "-") == 0 ? NULL : im->file, CRONTAB_BYTES_MAX, &text, &len, &p) != 0) {
 		say("%s", p.sentence);
 		return -1;
 	}

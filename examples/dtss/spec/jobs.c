@@ -7,6 +7,7 @@
 #include <dtss.h>
 #include "common/json/json_container.h"
 #include "common/saved.h"
+#include "common/text_file.h"
 #include "dtss/files/files.h"
 #include "dtss/spec/needs.h"
 #include "dtss/spec/caller.h"
@@ -67,11 +68,11 @@ static int refuse_line(size_t line, const char *what)
 
 /* ---- JSON ---- */
 
-/* The next character that is no blank. Counts the lines on the way, whatever ends them. */
+/* The next character that is no blank. Counts the lines on the way. */
 static const char *skip_blanks(const char *at, size_t *line)
 {
 	for (size_t len; (len = saved_blank(at)) > 0; at += len)
-		*line += at[0] == '\n' || (at[0] == '\r' && at[1] != '\n');
+		*line += at[0] == '\n';
 	return at;
 }
 
@@ -88,7 +89,7 @@ static size_t count_lines(const char *at, const char *end)
 	size_t count = 0;
 
 	for (; at < end; at++)
-		count += at[0] == '\n' || (at[0] == '\r' && at[1] != '\n');
+		count += at[0] == '\n';
 	return count;
 }
 
@@ -99,7 +100,7 @@ static int refuse_json(const char *at, size_t line, const json_error_t *error)
 	char name[SAVED_NAME_MAX];
 
 	if (json_error_code(error) == json_error_invalid_utf8)
-		return refuse_line(error_line, SAVED_NOT_UTF8);
+		return refuse_line(error_line, TEXT_FILE_NOT_UTF8);
 	if (saved_find_lookalike(at + position - before, before, name)) /* The parser stops right after it. */
 		say("line %zu: invalid JSON: unexpected %s; " SAVED_RETYPE, error_line, name);
 	else if (at[0] != '{' && at[0] != '[')
@@ -143,7 +144,7 @@ static struct extent measure(const char *at)
 		char c = *at++;
 
 		e.bytes += (unsigned char)c > ' ';
-		e.lines += c == '\n' || (c == '\r' && *at != '\n');
+		e.lines += c == '\n';
 		e.commas += c == ',' && depth == 1;
 		depth += c == '{' || c == '[';
 		if (c == '"')
@@ -276,13 +277,13 @@ static int has_blank_after_backslash(const char *line)
 	       !slash[1 + strspn(slash + 1, " \t")];
 }
 
-/* Returns the first line with a CR inside, in a file with other line ends: it would become two commands. 0: none. */
+/* Returns the first line with a CR inside: it would become two commands. 0: none. */
 static size_t line_in_two(const char *text)
 {
-	for (const char *at = strchr(text, '\n') ? text : ""; (at = strchr(at, '\r')); at++) {
+	for (const char *at = text; (at = strchr(at, '\r')); at++) {
 		size_t line = 1;
 
-		if (!at[1] || at[1] == '\r' || at[1] == '\n')
+		if (at[1] == '\r' || at[1] == '\n')
 			continue;
 		for (; text < at; text++)
 			line += *text == '\n';
@@ -409,7 +410,7 @@ static int check_job(const struct jobs *jobs, size_t i, struct problem *p)
 	int rc;
 
 	if (jobs->options && !saved_is_utf8(jobs->lines[i].text))
-		return problem_set(p, DTSS_E_INVALID, SAVED_NOT_UTF8);
+		return problem_set(p, DTSS_E_INVALID, TEXT_FILE_NOT_UTF8);
 	if (jobs->options && shell_check_characters(jobs->lines[i].text, p) != 0)
 		return DTSS_E_INVALID;
 	task = jobs_task(jobs, i);
@@ -458,7 +459,7 @@ int jobs_text(const struct cli *cli, char **ret_text, size_t *ret_len)
 	const char *option = cli->lines ? "--lines" : "--file", *path = cli->lines ? cli->lines : cli->file;
 	struct problem p = { 0 };
 
-	if (saved_read(strcmp(path, "-") == 0 ? "/dev/stdin" : path, JOBS_BYTES_MAX, ret_text, ret_len, &p) == 0)
+	if (text_file_read(strcmp(path, "-") == 0 ? NULL : path, JOBS_BYTES_MAX, ret_text, ret_len, &p) == 0)
 		return 0;
 	say("%s: %s", option, p.sentence);
 	return -1;

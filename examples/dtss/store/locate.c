@@ -7,6 +7,7 @@
 #include "common/conf_line.h"
 #include "common/saved.h"
 #include "common/store_address.h"
+#include "common/text_file.h"
 #include "dtss/home/home.h"
 #include "dtss/up/chosen.h"
 #include "dtss/up/up.h"
@@ -66,7 +67,7 @@ static int read_config(const char *config, struct located *ret)
 	size_t len;
 	int rc = 0;
 
-	if (saved_read(config, CONFIG_BYTES_MAX, &text, &len, &p) != 0) {
+	if (text_file_read(config, CONFIG_BYTES_MAX, &text, &len, &p) != 0) {
 		say("cannot find the store of dtss up: %s; name it with --path FILE", p.sentence);
 		return -1;
 	}

@@ -3,7 +3,7 @@
 
 #include <jansson.h>
 #include <string.h>
-#include "common/saved.h"
+#include "common/text_file.h"
 
 /*
  * Builds a tree from JSON. Jansson decodes the scalars. The brackets are followed here, because Jansson keeps no line
@@ -76,7 +76,7 @@ static struct node *read_scalar(struct reader *r, struct node *n)
 	}
 	value = json_loadb(start, n->quoted ? (size_t)(r->end - start) : strcspn(start, ",]} \t\r\n"), flags, &error);
 	if (!value && json_error_code(&error) == json_error_invalid_utf8)
-		return tree_refuse(r->tree, r->line, SAVED_NOT_UTF8);
+		return tree_refuse(r->tree, r->line, TEXT_FILE_NOT_UTF8);
 	if (!value)
 		return tree_refuse(r->tree, r->line, "invalid JSON: %s", error.text);
 	r->at += error.position;

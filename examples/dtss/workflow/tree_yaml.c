@@ -6,11 +6,14 @@
 #include <string.h>
 #include <yaml.h>
 #include "common/saved.h"
+#include "common/text_file.h"
+#include "common/utf8.h"
 #include "dtss/workflow/typography.h"
 
 /* Builds a tree from YAML. */
 
 #define TAG_PREFIX "tag:yaml.org,2002:"
+#define REPLACEMENT_CHARACTER "\xEF\xBF\xBD"
 
 struct anchor {
 	struct node *node;   /* NULL until the node is complete */
@@ -21,7 +24,8 @@ struct reader {
 	struct tree *tree;
 	yaml_parser_t yaml;
 	const char *text;
-	json_t *names; /* maps the name of an anchor to its index */
+	int is_repaired; /* 1: text is a copy in which U+FFFD replaces invalid UTF-8 */
+	json_t *names;   /* maps the name of an anchor to its index */
 	struct anchor *anchors;
 	size_t anchor_count;
 	unsigned depth;
@@ -49,6 +53,11 @@ static int is_shell_test(const char *line)
 	       strspn(close + 1 + strspn(close + 1, " "), "&|;") > 0;
 }
 
+static int was_invalid_utf8(const struct reader *r, const void *text, size_t len)
+{
+	return r->is_repaired && memmem(text, len, REPLACEMENT_CHARACTER, strlen(REPLACEMENT_CHARACTER));
+}
+
 /* Explains the most common mistakes, and passes on the parser's message for the others. */
 static void refuse_syntax(struct reader *r)
 {
@@ -58,10 +67,10 @@ static void refuse_syntax(struct reader *r)
 	const char *start = typography_line(r->text, line);
 	struct tree *t = r->tree;
 
-	if (r->yaml.error == YAML_READER_ERROR && strncmp(problem, "control", strlen("control")) != 0)
-		tree_refuse(t, line_of(r->text, r->text + r->yaml.problem_offset), SAVED_NOT_UTF8);
-	else if (r->yaml.error == YAML_READER_ERROR)
+	if (r->yaml.error == YAML_READER_ERROR)
 		tree_refuse(t, line_of(r->text, r->text + r->yaml.problem_offset), "expected UTF-8 text: %s", problem);
+	else if (was_invalid_utf8(r, start, strcspn(start, "#\r\n")))
+		tree_refuse(t, line, TEXT_FILE_NOT_UTF8);
 	else if (strncmp(r->text, "```", 3) == 0 || strncmp(r->text, "//", 2) == 0)
 		tree_refuse(t, 1, "a line that starts with %s is not valid YAML or JSON; remove it",
 			    r->text[0] == '/' ? "//" : "```");
@@ -174,6 +183,8 @@ static struct node *read_value(struct reader *r, const yaml_event_t *event)
 	if (!n || (start.tag && !apply_tag(r, n, (const char *)start.tag)))
 		return NULL;
 	if (start.kind == NODE_TEXT) {
+		if (was_invalid_utf8(r, event->data.scalar.value, event->data.scalar.length))
+			return tree_refuse(r->tree, n->line, TEXT_FILE_NOT_UTF8);
 		n->quoted |= event->data.scalar.style != YAML_PLAIN_SCALAR_STYLE;
 		return tree_scalar(r->tree, n, (const char *)event->data.scalar.value, event->data.scalar.length);
 	}
@@ -234,9 +245,9 @@ static struct node *read_node(struct reader *r, const yaml_event_t *event)
 
 /* ---- the document ---- */
 
-int tree_parse_yaml(struct tree *t, const char *text, size_t len)
+static int parse_document(struct tree *t, const char *text, size_t len, int is_repaired)
 {
-	struct reader r = { .tree = t, .text = text, .names = json_object() };
+	struct reader r = { .tree = t, .text = text, .is_repaired = is_repaired, .names = json_object() };
 	yaml_event_type_t type = YAML_NO_EVENT;
 	yaml_event_t event;
 
@@ -258,4 +269,21 @@ int tree_parse_yaml(struct tree *t, const char *text, size_t len)
 	json_decref(r.names);
 	free(r.anchors);
 	return t->line ? -1 : 0;
+}
+
+/* libyaml refuses invalid UTF-8 even in a comment, so it gets a repaired copy, and the values are checked here. */
+int tree_parse_yaml(struct tree *t, const char *text, size_t len)
+{
+	char *repaired;
+	int rc;
+
+	if (saved_is_utf8(text))
+		return parse_document(t, text, len, 0);
+	repaired = malloc(len * strlen(REPLACEMENT_CHARACTER) + 1);
+	if (!repaired)
+		tree_out_of_memory();
+	utf8_repair(repaired, text);
+	rc = parse_document(t, repaired, strlen(repaired), 1);
+	free(repaired);
+	return rc;
 }

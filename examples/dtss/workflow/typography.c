@@ -2,6 +2,7 @@
 #include "dtss/workflow/typography.h"
 
 #include <string.h>
+#include "common/text_file.h"
 
 static const struct lookalike {
 	const char *bytes;
@@ -11,7 +12,7 @@ static const struct lookalike {
 	{ "\xC2\xA0", "no-break space (U+00A0)", 0 },        { "\xE2\x80\xAF", "no-break space (U+202F)", 0 },
 	{ "\xE2\x80\x87", "no-break space (U+2007)", 0 },    { "\xE2\x80\x89", "thin space (U+2009)", 0 },
 	{ "\xE2\x80\x8B", "zero-width space (U+200B)", 0 },  { "\xE3\x80\x80", "ideographic space (U+3000)", 0 },
-	{ "\xEF\xBB\xBF", "byte-order mark (U+FEFF)", 0 },   { "\xE2\x80\x98", "typographic quote (U+2018)", 1 },
+	{ BYTE_ORDER_MARK, "byte-order mark (U+FEFF)", 0 },  { "\xE2\x80\x98", "typographic quote (U+2018)", 1 },
 	{ "\xE2\x80\x99", "typographic quote (U+2019)", 1 }, { "\xE2\x80\x9A", "typographic quote (U+201A)", 1 },
 	{ "\xE2\x80\x9C", "typographic quote (U+201C)", 1 }, { "\xE2\x80\x9D", "typographic quote (U+201D)", 1 },
 	{ "\xE2\x80\x9E", "typographic quote (U+201E)", 1 },

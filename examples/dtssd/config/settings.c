@@ -12,6 +12,7 @@
 #include "common/saved.h"
 #include "common/store_address.h"
 #include "common/conf_line.h"
+#include "common/text_file.h"
 #include "dtssd/member/advertise.h"
 #include "dtssd/base/listen.h"
 #include "dtssd/config/retention.h"
@@ -518,7 +519,7 @@ static int read_file(struct settings *s, struct place *at, struct problem *p)
 {
 	char *text = NULL, *rest, *line;
 	size_t len;
-	int rc = saved_read(at->file, CONFIG_BYTES_MAX, &text, &len, p);
+	int rc = text_file_read(at->file, CONFIG_BYTES_MAX, &text, &len, p);
 
 	rest = text;
 	s->in_file = at->alone.in_file = 1;

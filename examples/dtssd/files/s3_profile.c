@@ -17,7 +17,7 @@
 #include "common/files.h"
 #include "common/log.h"
 #include "common/os/libc.h"
-#include "common/saved.h"
+#include "common/text_file.h"
 
 #define FILE_BYTES_MAX (1 << 20)
 #define OUTPUT_BYTES_MAX 16384
@@ -93,7 +93,7 @@ static void profile_read(struct profile *p, const char *variable, const char *fi
 	int is_selected = 0;
 
 	snprintf(path, sizeof path, "%s/.aws/%s", env_or("HOME", ""), file);
-	if (saved_read(env_or(variable, path), FILE_BYTES_MAX, &text, &len, &unreadable) != 0)
+	if (text_file_read(env_or(variable, path), FILE_BYTES_MAX, &text, &len, &unreadable) != 0)
 		return;
 	for (char *line = strtok_r(text, "\r\n", &rest); line; line = strtok_r(NULL, "\r\n", &rest)) {
 		line = trim(line);

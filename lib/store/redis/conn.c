@@ -11,14 +11,13 @@
 #include <sys/un.h>
 #include <unistd.h>
 #include "base/check.h"
+#include "base/utf8_mark.h"
 #include "store/redis/redis.h"
 
 /*
  * The socket is opened here and then given to hiredis. hiredis's own connect tries only the first address of a host, cannot be
  * interrupted, and leaves the socket open in child processes.
  */
-
-#define BOM "\xEF\xBB\xBF"
 
 void rd_add_bytes(struct rd_args *args, const void *data, size_t len)
 {
@@ -229,7 +228,7 @@ static int read_password(struct rd_conn *conn, const char *path, char text[RD_PA
 	if (len > RD_PASSWORD_LEN_MAX || strlen(text) != (size_t)len)
 		return rd_fail(conn, DTSS_E_INVALID, "the password file %s must be UTF-8 text of at most %d bytes",
 			       path, RD_PASSWORD_LEN_MAX);
-	text += strncmp(text, BOM, strlen(BOM)) == 0 ? strlen(BOM) : 0;
+	text += utf8_mark_len(text, (size_t)len);
 	end = text + strcspn(text, "\r\n");
 	if (end == text || end[strspn(end, "\r\n")] != '\0')
 		return rd_fail(conn, DTSS_E_INVALID, "the password file %s must have exactly one line", path);

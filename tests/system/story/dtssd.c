@@ -232,7 +232,7 @@ static const struct {
 	{ "lease_ms = 2000\nheartbeat_ms = 401\n", "conf: heartbeat_ms: expected at most 400 (one fifth of lease_ms)" },
 	{ "log-format = \"text\nlease_ms = 5000\n", "conf:1: log-format: the value has no closing quote" },
 	{ "store = \"memory\" or so\n", "conf:1: store: expected only a comment after the closing quote" },
-	{ "store = sqlite:/srv/\xFC.db\n", "conf:1: store: the line is not valid UTF-8 (it may be Windows-1252)" },
+	{ "store = sqlite:/srv/\xFC.db\n", "conf:1: store: invalid UTF-8 or a NUL byte; save the file as UTF-8" },
 	{ "[dtssd]\n", "conf:1: expected KEY = VALUE, not \"[dtssd]\"" },
 	{ "# old Mac\rlese_ms = 1\r", "conf:2: unknown key lese_ms" },
 	{ "lease_ms = 5000\n\nLEASE_MS = soon\n", "conf:3: lease_ms is also set on line 1" },

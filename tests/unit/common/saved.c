@@ -4,7 +4,7 @@
 #include <string.h>
 #include <unistd.h>
 #include "common/files.h"
-#include "common/saved.h"
+#include "common/text_file.h"
 #include "dtssd/config/settings.h"
 #include "support/files.h"
 
@@ -76,11 +76,11 @@ static const struct {
 	size_t len;
 	const char *sentence; /* behind the file's name; NULL: none */
 } texts[] = {
-	{ BYTES("\xFF\xFEl\0i\0\n\0"), " is encoded in UTF-16; save it as UTF-8" },
-	{ BYTES("\xFE\xFF\0l\0i\0\n"), " is encoded in UTF-16; save it as UTF-8" },
-	{ BYTES("l\0i\0s\0t\0e\0n\0"), " is encoded in UTF-16; save it as UTF-8" },
-	{ BYTES("\xFF\xFE\0\0l\0\0\0"), " is encoded in UTF-32; save it as UTF-8" },
-	{ BYTES("a = b\r\nc = d and\0 more of it\n"), ":2: unexpected NUL byte; the file must be UTF-8 text" },
+	{ BYTES("\xFF\xFEl\0i\0\n\0"), ":1: " TEXT_FILE_NOT_UTF8 },
+	{ BYTES("\xFE\xFF\0l\0i\0\n"), ":1: " TEXT_FILE_NOT_UTF8 },
+	{ BYTES("l\0i\0s\0t\0e\0n\0"), ":1: " TEXT_FILE_NOT_UTF8 },
+	{ BYTES("\xFF\xFE\0\0l\0\0\0"), ":1: " TEXT_FILE_NOT_UTF8 },
+	{ BYTES("a = b\r\nc = d and\0 more of it\n"), ":2: " TEXT_FILE_NOT_UTF8 },
 	{ BYTES(""), NULL },
 	{ BYTES("\xEF\xBB\xBF"), NULL },
 };
@@ -93,12 +93,12 @@ START_TEST(another_encoding_is_named)
 
 	write_bytes(path, texts[_i].bytes, texts[_i].len);
 	if (!texts[_i].sentence) {
-		ck_assert_int_eq(saved_read(path, 100, &text, &len, &p), 0);
+		ck_assert_int_eq(text_file_read(path, 100, &text, &len, &p), 0);
 		ck_assert_str_eq(text, "");
 		free(text);
 		return;
 	}
-	ck_assert_int_eq(saved_read(path, 100, &text, &len, &p), DTSS_E_INVALID);
+	ck_assert_int_eq(text_file_read(path, 100, &text, &len, &p), DTSS_E_INVALID);
 	ck_assert_str_eq(p.sentence + strlen(path), texts[_i].sentence);
 }
 END_TEST
@@ -119,7 +119,7 @@ START_TEST(a_token_is_the_same_however_it_was_saved)
 	}
 	write_bytes(path, "0\0001\0002\0003\0", 8);
 	ck_assert_int_eq(token_read(&token, path, &p), DTSS_E_INVALID);
-	ck_assert_ptr_nonnull(strstr(p.sentence, "UTF-16"));
+	ck_assert_ptr_nonnull(strstr(p.sentence, "save the file as UTF-8"));
 }
 END_TEST
 

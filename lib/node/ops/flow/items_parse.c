@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
+#include "base/utf8_mark.h"
 #include "node/ops/flow/pending.h"
 
 /*
@@ -231,7 +232,8 @@ size_t items_parse(const uint8_t *result, size_t len, int options, uint8_t *out)
 {
 	struct items p = { result, len > 0 ? result + len : result, out + 1, out + 1, 0, VERDICT_ITEMS, 0 }, json;
 
-	(void)items_take_word(&p, "\xef\xbb\xbf");
+	if (len > 0)
+		p.at += utf8_mark_len(result, len);
 	json = p;
 	if (items_json(&json))
 		p = json;

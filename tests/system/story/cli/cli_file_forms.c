@@ -40,7 +40,7 @@ static const struct {
 	{ CRONTAB, "\nCRON_TZ" ZWSP "=Asia/Tokyo\n", "file:2: unexpected zero-width space (U+200B)" },
 	{ CRONTAB, "A=" OPEN "b" CLOSE "\n", "file:1: unexpected typographic quote (U+201C)" },
 	{ CRONTAB, "@daily ls" NBSP "-l\n", "file:1: the command contains an unquoted no-break space" },
-	{ CRONTAB, "@daily ls caf\351\n", "file:1: invalid UTF-8; the file may use another encoding" },
+	{ CRONTAB, "@daily ls caf\351\n", "file:1: invalid UTF-8 or a NUL byte; save the file as UTF-8" },
 	{ LINES, BOM "# a\r\n\r\nls -l\r\n", NULL },
 	{ LINES, "# joined\r" BOM NBSP "ls -l", NULL },
 	{ LINES, "true\nrm " OPEN "a b" CLOSE "\n", "line 2: the command contains an unquoted typographic quote" },
@@ -81,7 +81,7 @@ START_TEST(a_file_gives_the_clean_result_or_names_the_cause)
 	}
 	write_bytes(path, "\377\376l\0s\0\r\0\n\0", 10);
 	for (size_t i = 0; i < sizeof commands / sizeof commands[0]; i++)
-		assert_rejected(commands[i], "is encoded in UTF-16");
+		assert_rejected(commands[i], "file:1: invalid UTF-8 or a NUL byte; save the file as UTF-8");
 	expect("dtss ls | wc -l", "3\n");
 }
 END_TEST

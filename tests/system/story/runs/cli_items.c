@@ -59,7 +59,7 @@ START_TEST(mistakes_submit_nothing)
 		{ "dtss submit --each a - -- echo", "must be the only item" },
 		{ "dtss submit --each a '' -- echo", "item 2, \"\", is empty" },
 		{ "echo | dtss submit --each - -- echo", "has no items" },
-		{ "printf 'a\\n\\377' | dtss submit --each - -- echo", "not valid UTF-8" },
+		{ "printf 'a\\n\\377' | dtss submit --each - -- echo", "stdin:2: invalid UTF-8" },
 		{ "printf 'abcde\\0f' | dtss submit --each - -- echo", "NUL" },
 		{ "seq 10001 | dtss submit --each - -- echo", "first 10000 items fit" },
 		{ "seq -f %099g 2501 | dtss submit --each - -- echo", "first 2500 items fit" },
