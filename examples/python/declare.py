@@ -10,7 +10,7 @@ STRUCTS = """dtss_pair dtss_resource dtss_rate dtss_after dtss_retry_rule dtss_r
     dtss_limit_settings dtss_limit_view dtss_limit_query dtss_worker_view dtss_worker_process
     dtss_submitter hub_share hub_schedule_entry
     dtss_warning hub_warnings hub_config hub_work hub_task hub_entry hub_text hub_attempt hub_reply""".split()
-NUMBERS = {"int": "c_int", "size_t": "c_size_t", "dtss_task_id": "c_uint64", "char": "c_char"}
+NUMBERS = {"int": "c_int", "unsigned": "c_uint", "size_t": "c_size_t", "dtss_task_id": "c_uint64", "char": "c_char"}
 MAPS = {"ERRORS": "DTSS_ERROR_MAP", "STATES": "DTSS_TASK_STATE_MAP", "CAUSES": "DTSS_CAUSE_MAP",
         "ETA_STATUSES": "DTSS_ETA_STATUS_MAP", "SUBJECTS": "DTSS_SUBJECT_MAP",
         "WORKER_STATUSES": "DTSS_WORKER_STATUS_MAP"}
@@ -25,7 +25,7 @@ LIMITS = """DTSS_TAG_LEN_MAX DTSS_DETAIL_LEN_MAX DTSS_RESULT_LEN_MAX DTSS_STEP_V
     DTSS_SCHEDULE_LIST DTSS_SCHEDULE_GET DTSS_SCHEDULE_PAUSE DTSS_SCHEDULE_RESUME DTSS_SCHEDULE_FIRE
     DTSS_SPEC_UNIQUE DTSS_LABELS_MAX DTSS_SPEC_SMALL_MAX HUB_MESSAGE_MAX DTSS_WARNING_FIRST DTSS_WARNING_LEN_MAX
     DTSS_WARNINGS_MAX DTSS_HEADERS_MAX DTSS_FIND_RETRIED DTSS_FIND_NOT_RETRIED DTSS_PAYLOAD_LEN_MAX
-    DTSS_ZERO_RETRIES DTSS_ZERO_PRIORITY DTSS_HEADER_VALUE_LEN_MAX""".split()
+    DTSS_ZERO_RETRIES DTSS_ZERO_PRIORITY DTSS_HEADER_VALUE_LEN_MAX INPUTS_BYTES_MAX INPUTS_ALLOW_NONFINITE""".split()
 
 
 def ctype(text: str) -> str:
@@ -82,7 +82,7 @@ def main(include: Path, *headers: Path) -> None:
     print("WARNINGS = {", *(f"    {value}: {code}," for value, code in warnings), "}", sep="\n")
     print("\n\n" + "\n\n\n".join(struct(name, source) for name in STRUCTS))
     print("\n\ndef declare(lib: CDLL) -> None:")
-    for found in re.findall(r"\n(\w[\w *]*?) ?\b(hub_\w+)\(([^;{]*)\);", source):
+    for found in re.findall(r"\n(\w[\w *]*?) ?\b(hub_\w+|inputs_insert)\(([^;{]*)\);", source):
         print(function(*found))
 
 

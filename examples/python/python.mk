@@ -21,7 +21,7 @@ python-needs:
 	$(call require,the Python package,$(missing_dtssd))
 $(PACKAGE)/dtss/%: examples/python/dtss/%
 	@mkdir -p $(@D) && cp $< $@
-python_headers := lib/runtime/hub.h
+python_headers := lib/runtime/hub.h include/dtss/private/inputs.h
 $(PACKAGE)/dtss/_declared.py: examples/python/declare.py $(python_headers) $(wildcard include/dtss/*.h)
 	@mkdir -p $(@D)
 	$(call say,MAKE $@)

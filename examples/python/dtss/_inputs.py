@@ -20,7 +20,7 @@ from datetime import timedelta
 from typing import TYPE_CHECKING, Any, Callable, Dict, Iterator, List, NamedTuple, Optional, Tuple
 
 from . import _declared as c
-from . import _equality, _foreign, _json, _order, _packed, _read_ahead, _results, _splice, _zones
+from . import _equality, _foreign, _insertion, _json, _order, _packed, _read_ahead, _results, _zones
 from ._annotations import is_model
 from ._call import RawShape, Shape, from_json, is_json, to_json, unchecked
 from ._control import Fatal
@@ -34,7 +34,6 @@ from ._packed import Form, form_of
 from ._records import Work
 from ._spec import (AFTER_WHEN, CHANGED_HEADER, CONVERTED_HEADER, NIL_HEADER, ORDER_HEADER, UNSET_HEADER, ZONES_HEADER,
                     Packed, dependency_id, unique_key)
-from ._splice import REFERENCE
 from ._stall import watching
 
 if TYPE_CHECKING:
@@ -42,8 +41,9 @@ if TYPE_CHECKING:
 
 TAG = "dtss:inputs"
 TYPED_TAG = "dtss:typed"  # The worker must convert arguments, and accept failed inputs.
-BYTES_MAX = 64 << 20  # of a payload with its results filled in
+REFERENCE = re.compile(rb'\{"\$job":([1-9][0-9]{0,18})\}')
 ROW = re.compile(rb'\{"\$row":([0-9]+)\}')
+_BASE64 = re.compile(rb"(?:[A-Za-z0-9+/=]{4})+")
 
 
 class Conversion(enum.IntEnum):
@@ -276,13 +276,15 @@ def _read(queue: Queue, work: Work) -> Dict[bytes, Any]:
                     continue
                 results[id] = _result(queue, work.task, int(id), until)
             size += uses * len(results[id] or b"")
-            _check_size(size)
+            if size > c.INPUTS_BYTES_MAX:
+                raise _insertion.too_big()
     return results
 
 
-def _check_size(size: int) -> None:
-    if size > BYTES_MAX:
-        raise Fatal(f"the results that are arguments of this job exceed {BYTES_MAX} bytes in total")
+def _without_zones(result: bytes) -> bytes:
+    """A result that is not JSON keeps its bytes."""
+    plain = _zones.plain_json(result)
+    return plain if plain != result and _insertion.is_json(result) else result
 
 
 def _spliced(payload: bytes, results: Dict[bytes, Any]) -> bytes:
@@ -290,9 +292,8 @@ def _spliced(payload: bytes, results: Dict[bytes, Any]) -> bytes:
     for id, result in results.items():
         if result and (reason := _packed.why_lost(result)):
             raise Error(f"the result of job {int(id)}: {reason}")
-    texts = _splice.replacements(payload, results)
-    _check_size(len(payload) + sum(len(texts[found[1]]) - len(found[0]) for found in REFERENCE.finditer(payload)))
-    return REFERENCE.sub(lambda found: _zones.plain_json(texts[found[1]]), payload)
+    texts = {id: _without_zones(result or b"") for id, result in results.items()}
+    return _insertion.insert(payload, [texts[id] for id in REFERENCE.findall(payload)])
 
 
 def _producer(queue: Queue, work: Work, id: bytes) -> Producer:
@@ -332,6 +333,11 @@ def _is_converted(result: Any) -> bool:
     return isinstance(result, bytes) and form_of(result) is not Form.PLAIN
 
 
+def _resembles_base64(result: bytes) -> bool:
+    """Whether a result is not JSON, and its string would be mistaken for the JSON form of other bytes."""
+    return bool(_BASE64.fullmatch(result)) and not _insertion.is_json(result)
+
+
 def _input(task: Task[Any, Any], name: str, result: Any, producer: Callable[[], Producer],
            has_types: bool) -> Tuple[Any, Conversion]:
     """
@@ -349,9 +355,12 @@ def _input(task: Task[Any, Any], name: str, result: Any, producer: Callable[[], 
         return result or None, Conversion.NONE
     if reason := _packed.why_lost(result):
         raise Error(f"{task.name}: argument {name}: {reason}")
-    if has_types and _splice.resembles_base64(result) and task.shape.names_a_class(name, lambda kind: kind is bytes):
+    if has_types and _resembles_base64(result) and task.shape.names_a_class(name, lambda kind: kind is bytes):
         raise Error(f"{task.name}: argument {name} is a result that is text, not Base64 in JSON; annotate it as str")
-    result = _splice.for_loads(result)
+    try:
+        json.loads(result)
+    except json.JSONDecodeError:
+        result = _insertion.as_value(result)
     if not _is_converted(result) and (not has_types or producer().name in task.queue.tasks):
         return Returned(from_json(result), Origin.EXACT), Conversion.NONE
     returned = _as_returned(task, name, producer(), result)
