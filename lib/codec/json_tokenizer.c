@@ -10,13 +10,9 @@ struct json_span json_next_value(struct json_span *rest)
 
 	(void)json_peek(rest);
 	value.at = rest->at;
-	do {
-		const struct json_span token = json_next_token(rest);
-
-		if (token.at == token.end)
-			break;
-		depth += (*token.at == '[' || *token.at == '{') - (*token.at == ']' || *token.at == '}');
-	} while (depth > 0);
+	do
+		depth += json_depth_change(json_next_token(rest));
+	while (depth > 0 && rest->at < rest->end);
 	value.end = rest->at;
 	return value;
 }

@@ -1,26 +1,18 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtssd/rpc/response.h"
 
+#include <dtss/private/json_tokenizer.h>
 #include <stdlib.h>
 #include <string.h>
 #include "dtssd/rpc/pb.h"
 #include "dtssd/rpc/schema.h"
 
-/*
- * One pass from JSON to the protobuf encoding, without a tree in between.
- * The JSON comes from common/text.h. It has no white space, and only control characters are escaped with \u.
- */
+/* One pass from the JSON of common/text.h to the protobuf encoding, without a tree in between. */
 #define NUMBER_LEN_MAX 32
 
 struct coder {
-	const char *at; /* in the JSON */
-	const char *end;
+	struct json_span rest;
 	struct text *wire;
-};
-
-struct span {
-	const char *bytes;
-	size_t len;
 };
 
 /* ---- reading JSON ---- */
@@ -28,115 +20,62 @@ struct span {
 static void fail(struct coder *c)
 {
 	text_string(c->wire, NULL);
-	c->at = c->end;
+	c->rest.at = c->rest.end;
 }
 
-static inline int take(struct coder *c, char expected)
+static inline void expect(struct coder *c, char mark)
 {
-	const int found = c->at < c->end && *c->at == expected;
-
-	c->at += found;
-	return found;
-}
-
-static inline void expect(struct coder *c, char expected)
-{
-	if (!take(c, expected))
+	if (!json_take_mark(&c->rest, mark))
 		fail(c);
 }
 
 /* Returns 1 if the array or the object has another element. */
 static inline int has_more(struct coder *c, char closing)
 {
-	if (c->at == c->end)
+	if (json_take_mark(&c->rest, closing))
+		return 0;
+	(void)json_take_mark(&c->rest, ',');
+	if (c->rest.at == c->rest.end)
 		fail(c);
-	(void)take(c, ',');
-	return c->at < c->end && !take(c, closing);
+	return c->rest.at < c->rest.end;
 }
 
 /* Returns a number, a literal, or a string without its quotes. Escapes stay as they are. */
-static struct span take_scalar(struct coder *c)
+static struct json_span take_scalar(struct coder *c)
 {
-	const int quoted = take(c, '"');
-	const char *start = c->at, *at = start;
+	const struct json_span token = json_next_token(&c->rest);
 
-	if (quoted) {
-		while (at < c->end && *at != '"')
-			at += *at == '\\' && at + 1 < c->end ? 2 : 1;
-	} else {
-		while (at < c->end && *at != ',' && *at != '}' && *at != ']')
-			at++;
-	}
-	c->at = at;
-	if (quoted)
-		expect(c, '"');
-	else if (at == start)
+	if (token.at == token.end || json_byte_is_mark(*token.at))
 		fail(c);
-	return (struct span){ start, (size_t)(at - start) };
-}
-
-static void skip_value(struct coder *c)
-{
-	const int is_object = take(c, '{');
-
-	if (!is_object && !take(c, '[')) {
-		(void)take_scalar(c);
-		return;
-	}
-	while (has_more(c, is_object ? '}' : ']')) {
-		if (is_object) {
-			(void)take_scalar(c);
-			expect(c, ':');
-		}
-		skip_value(c);
-	}
+	return json_token_contents(token);
 }
 
 /* ---- fields ---- */
 
 static void put_message(struct coder *c, const ProtobufCMessageDescriptor *type);
 
-/* Returns the length of the escape sequence at text, or 0 if it is invalid. */
-static size_t put_escape(struct text *wire, const char *text, size_t len)
-{
-	static const char letters[] = "\"\\bfnrt", characters[] = "\"\\\b\f\n\r\t";
-	const char *letter = len >= 2 ? memchr(letters, text[1], sizeof letters - 1) : NULL;
-	char character;
-
-	if (letter) {
-		text_add(wire, &characters[letter - letters], 1);
-		return 2;
-	}
-	if (len < 6 || memcmp(text, "\\u00", 4) != 0)
-		return 0;
-	character = (char)strtoul((const char[]){ text[4], text[5], '\0' }, NULL, 16);
-	text_add(wire, &character, 1);
-	return 6;
-}
-
-static void put_string(struct coder *c, uint32_t id, struct span text)
+static void put_string(struct coder *c, uint32_t id, struct json_span text)
 {
 	const size_t start = pb_put_begin(c->wire, id);
-	const char *at = text.bytes, *end = at + text.len, *escape;
+	const char *escape;
 
-	while ((escape = memchr(at, '\\', (size_t)(end - at)))) {
-		text_add(c->wire, at, (size_t)(escape - at));
-		at = escape + put_escape(c->wire, escape, (size_t)(end - escape));
-		if (at == escape) {
-			fail(c);
-			return;
-		}
+	while ((escape = memchr(text.at, '\\', json_span_len(text)))) {
+		char bytes[JSON_CHARACTER_MAX];
+
+		text_add(c->wire, text.at, (size_t)(escape - text.at));
+		text.at = escape;
+		text_add(c->wire, bytes, json_next_character(&text, bytes));
 	}
-	text_add(c->wire, at, (size_t)(end - at));
+	text_add(c->wire, text.at, json_span_len(text));
 	pb_put_end(c->wire, start);
 }
 
-static int64_t digits_at(struct span text, size_t at, size_t count)
+static int64_t digits_at(struct json_span text, size_t at, size_t count)
 {
 	int64_t number = 0;
 
 	for (size_t i = at; i < at + count; i++)
-		number = number * 10 + (text.bytes[i] - '0');
+		number = number * 10 + (text.at[i] - '0');
 	return number;
 }
 
@@ -149,11 +88,11 @@ static int64_t days_since_1970(int64_t year, int64_t month, int64_t day)
 }
 
 /* rfc3339_parse() accepts any form and calls timegm(), which is too slow for the six times of a finished task. */
-static void put_timestamp(struct coder *c, uint32_t id, struct span text)
+static void put_timestamp(struct coder *c, uint32_t id, struct json_span text)
 {
 	int64_t seconds;
 
-	if (text.len != strlen("2026-01-31T08:00:00.123Z")) {
+	if (json_span_len(text) != strlen("2026-01-31T08:00:00.123Z")) {
 		fail(c);
 		return;
 	}
@@ -162,34 +101,34 @@ static void put_timestamp(struct coder *c, uint32_t id, struct span text)
 	pb_put_time(c->wire, id, seconds, digits_at(text, 20, 3));
 }
 
-static double double_of(struct span text)
+static double double_of(struct json_span text)
 {
 	char copy[NUMBER_LEN_MAX + 1] = "";
 
-	memcpy(copy, text.bytes, text.len < NUMBER_LEN_MAX ? text.len : NUMBER_LEN_MAX);
+	memcpy(copy, text.at, json_span_len(text) < NUMBER_LEN_MAX ? json_span_len(text) : NUMBER_LEN_MAX);
 	return strtod(copy, NULL);
 }
 
 /* protobuf encodes a negative number as its two's complement in 64 bits. */
-static uint64_t integer_of(const ProtobufCFieldDescriptor *field, struct span text)
+static uint64_t integer_of(const ProtobufCFieldDescriptor *field, struct json_span text)
 {
-	const int negative = text.len > 0 && text.bytes[0] == '-';
+	const int negative = json_span_len(text) > 0 && text.at[0] == '-';
 	uint64_t number = 0;
 
 	if (field->type == PROTOBUF_C_TYPE_ENUM)
-		return (uint64_t)schema_enum_number(field->descriptor, text.bytes, text.len);
+		return (uint64_t)schema_enum_number(field->descriptor, text.at, json_span_len(text));
 	if (field->type == PROTOBUF_C_TYPE_BOOL)
-		return text.len > 0 && text.bytes[0] == 't';
-	for (size_t i = (size_t)negative; i < text.len && text.bytes[i] >= '0' && text.bytes[i] <= '9'; i++)
-		number = number * 10 + (uint64_t)(text.bytes[i] - '0');
+		return json_span_len(text) > 0 && text.at[0] == 't';
+	for (size_t i = (size_t)negative; i < json_span_len(text) && text.at[i] >= '0' && text.at[i] <= '9'; i++)
+		number = number * 10 + (uint64_t)(text.at[i] - '0');
 	return negative ? -number : number;
 }
 
 static void put_value(struct coder *c, const ProtobufCFieldDescriptor *field)
 {
-	struct span text;
+	struct json_span text;
 
-	if (field->type == PROTOBUF_C_TYPE_MESSAGE && c->at < c->end && *c->at != '"') {
+	if (field->type == PROTOBUF_C_TYPE_MESSAGE && json_peek(&c->rest) != '"') {
 		const size_t start = pb_put_begin(c->wire, field->id);
 
 		put_message(c, field->descriptor);
@@ -244,22 +183,22 @@ static void put_message(struct coder *c, const ProtobufCMessageDescriptor *type)
 
 	expect(c, '{');
 	while (has_more(c, '}')) {
-		const struct span name = take_scalar(c);
-		const ProtobufCFieldDescriptor *field = schema_field(type, name.bytes, name.len);
+		const struct json_span name = take_scalar(c);
+		const ProtobufCFieldDescriptor *field = schema_field(type, name.at, json_span_len(name));
 
 		expect(c, ':');
 		if (field && spec_start) {
 			pb_put_end(c->wire, spec_start);
 			spec_start = 0;
 		} else if (!field && spec) {
-			field = schema_field(spec->descriptor, name.bytes, name.len);
+			field = schema_field(spec->descriptor, name.at, json_span_len(name));
 			if (field && !spec_start)
 				spec_start = pb_put_begin(c->wire, spec->id);
 		}
 		if (field)
 			put_field(c, field);
 		else
-			skip_value(c);
+			(void)json_next_value(&c->rest);
 	}
 	if (spec_start)
 		pb_put_end(c->wire, spec_start);
@@ -267,7 +206,7 @@ static void put_message(struct coder *c, const ProtobufCMessageDescriptor *type)
 
 void response_encode(struct text *wire, const ProtobufCMessageDescriptor *type, const char *json, size_t len)
 {
-	struct coder c = { json, json + len, wire };
+	struct coder c = { { json, json + len }, wire };
 
 	put_message(&c, type);
 }

@@ -93,6 +93,14 @@ static inline struct json_span json_token_contents(struct json_span token)
 	return token;
 }
 
+/* Returns 1 for an opening bracket, -1 for a closing one, and 0 for any other token. */
+static inline int json_depth_change(struct json_span token)
+{
+	const char first = token.at < token.end ? *token.at : '\0';
+
+	return (first == '[' || first == '{') - (first == ']' || first == '}');
+}
+
 /* Consumes and returns the next value, at any depth. It only counts brackets, so use it for text that is known to be valid. */
 struct json_span json_next_value(struct json_span *rest);
 
