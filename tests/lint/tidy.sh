@@ -14,6 +14,13 @@ comm -13 "$tmp/all" "$tmp/exempt" | sed 's|.*|tidy: & does not exist; update its
 comm -23 "$tmp/all" "$tmp/exempt" >"$tmp/new"
 
 commit=$(cat tests/compat/last/commit)
+if git cat-file -e "$commit" 2>/dev/null; then
+	# The list does not grow: each file was in it at the last release, possibly under another name.
+	git show "$commit:./tests/lint/exempt.txt" >"$tmp/released"
+	git diff --name-status --find-renames -l0 --diff-filter=R --relative "$commit" |
+		awk 'NR == FNR { listed[$0]; print; next } $2 in listed { print $3 }' "$tmp/released" - | sort |
+		comm -13 - "$tmp/exempt" | sed 's|.*|tidy: & is new; remove it from tests/lint/exempt.txt|' | grep . && code=1
+fi
 if [ -z "${LINT_ALL:-}" ] && git cat-file -e "$commit" 2>/dev/null; then
 	# A file that was only moved has not changed.
 	{ git diff --name-status --find-renames -l0 --relative "$commit" | awk '$1 != "R100" { print $NF }' &&
