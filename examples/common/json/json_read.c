@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "common/json/json.h"
 
+#include <dtss/private/json_tokenizer.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -54,29 +55,18 @@ static void explain_syntax(struct problem *p, const json_error_t *error)
 	}
 }
 
-/* Where the string that begins at i ends: at its quote, or behind all of it. */
-static size_t skip_string(const char *text, size_t len, size_t i)
-{
-	for (i++; i < len && text[i] != '"'; i++)
-		i += text[i] == '\\';
-	return i;
-}
-
-/* Whether arrays and objects are in each other deeper than that; what stands in strings does not count. */
+/* Returns 1 if the text, which may be invalid, has more than JSON_DEPTH_MAX levels of arrays and objects. */
 static int too_deep(const char *text, size_t len)
 {
-	static const int8_t steps[256] = { ['['] = 1, ['{'] = 1, [']'] = -1, ['}'] = -1 };
+	struct json_span rest = { text, text + len };
 	int depth = 0;
 
-	for (size_t i = 0; i < len; i++) {
-		if (text[i] == '"')
-			i = skip_string(text, len, i);
-		else if ((depth += steps[(unsigned char)text[i]]) > JSON_DEPTH_MAX)
-			return 1;
-		else if (depth < 0)
+	while (rest.at < rest.end && depth <= JSON_DEPTH_MAX) {
+		depth += json_depth_change(json_next_token(&rest));
+		if (depth < 0)
 			depth = 0;
 	}
-	return 0;
+	return depth > JSON_DEPTH_MAX;
 }
 
 /* jansson steps over some of them, so that others would read another text than we did. */

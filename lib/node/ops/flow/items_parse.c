@@ -1,54 +1,23 @@
 /* SPDX-License-Identifier: MIT */
+#include <dtss/private/json_tokenizer.h>
 #include <string.h>
 #include "base/utf8_mark.h"
 #include "node/ops/flow/pending.h"
 
 /*
- * Splits a result into items: the elements of a JSON array (RFC 8259), or else its lines. The library has no JSON package.
+ * Splits a result into items: the elements of a JSON array (RFC 8259), or else its lines.
  * A string is unquoted, and any other element keeps its text. No item is longer than its source, so the output always fits.
  */
 #define ITEMS_DEPTH_MAX 64
 
 struct items {
-	const uint8_t *at, *end;
-	uint8_t *out;  /* the next byte to write */
-	uint8_t *item; /* where the current item starts */
+	struct json_span rest;
+	char *out;  /* the next byte to write */
+	char *item; /* where the current item starts */
 	size_t count;
 	uint8_t verdict;
 	int has_null; /* 1: an item is an unquoted null. */
 };
-
-/* Skips the next byte and returns 1 if it is one of these. */
-static int items_take(struct items *p, const char *bytes)
-{
-	if (p->at == p->end || *p->at == 0 || strchr(bytes, *p->at) == NULL)
-		return 0;
-	p->at++;
-	return 1;
-}
-
-static int items_take_all(struct items *p, const char *bytes)
-{
-	const uint8_t *start = p->at;
-
-	while (items_take(p, bytes))
-		continue;
-	return p->at != start;
-}
-
-static int items_take_word(struct items *p, const char *word)
-{
-	if ((size_t)(p->end - p->at) < strlen(word) || memcmp(p->at, word, strlen(word)) != 0)
-		return 0;
-	p->at += strlen(word);
-	return 1;
-}
-
-static int items_take_token(struct items *p, const char *bytes)
-{
-	(void)items_take_all(p, " \t\r\n");
-	return items_take(p, bytes);
-}
 
 static void items_finish(struct items *p)
 {
@@ -64,187 +33,123 @@ static void items_finish(struct items *p)
 	p->item = p->out;
 }
 
-static void items_copy(struct items *p, const uint8_t *start, const uint8_t *end)
+static void items_copy(struct items *p, struct json_span text)
 {
-	p->has_null |= end - start == 4 && memcmp(start, "null", 4) == 0;
-	memcpy(p->item, start, (size_t)(end - start));
-	p->out = p->item + (end - start);
+	const size_t len = json_span_len(text);
+
+	p->has_null |= len == strlen("null") && memcmp(text.at, "null", len) == 0;
+	memcpy(p->out, text.at, len);
+	p->out += len;
 }
 
-/* ---- JSON: each function returns 1 if it has read a valid part ---- */
-
-static int items_hex(struct items *p, uint32_t *ret_code)
+static void items_unquote(struct items *p, struct json_span string)
 {
-	*ret_code = 0;
-	for (int i = 0; i < 4; i++) {
-		if (!items_take(p, "0123456789abcdefABCDEF"))
-			return 0;
-		*ret_code = *ret_code * 16 + (p->at[-1] & 15U) + (p->at[-1] > '9' ? 9 : 0);
-	}
-	return 1;
+	for (struct json_span contents = json_token_contents(string); contents.at < contents.end;)
+		p->out += json_next_character(&contents, p->out);
 }
 
-static int items_unicode(struct items *p)
+/* Consumes the next value, and returns 1 if it is valid. */
+static int items_value(struct json_span *rest, struct json_span *ret_value)
 {
-	uint32_t code, low;
-	int more;
+	char stack[ITEMS_DEPTH_MAX];
+	int is_valid;
 
-	if (!items_hex(p, &code))
-		return 0;
-	if (code >= 0xd800 && code < 0xe000) {
-		if (code >= 0xdc00 || !items_take_word(p, "\\u") || !items_hex(p, &low) || low < 0xdc00 ||
-		    low >= 0xe000)
-			return 0;
-		code = 0x10000 + ((code - 0xd800) << 10) + (low - 0xdc00);
-	}
-	more = (code >= 0x80) + (code >= 0x800) + (code >= 0x10000);
-	*p->out++ = (uint8_t)((more > 0 ? 0xff80U >> more : 0) | code >> 6 * more);
-	while (more-- > 0)
-		*p->out++ = (uint8_t)(0x80 | (code >> 6 * more & 0x3f));
-	return 1;
+	(void)json_peek(rest);
+	ret_value->at = rest->at;
+	is_valid = json_check_value(rest, JSON_CHECK_SURROGATES, stack, sizeof stack);
+	ret_value->end = rest->at;
+	return is_valid;
 }
 
-/* The opening quote has been read. */
-static int items_string(struct items *p)
-{
-	static const char escapes[] = "\"\\/bfnrt", bytes[] = "\"\\/\b\f\n\r\t";
-
-	while (!items_take(p, "\"")) {
-		if (p->at == p->end || *p->at < ' ')
-			return 0;
-		if (!items_take(p, "\\"))
-			*p->out++ = *p->at++;
-		else if (items_take(p, escapes))
-			*p->out++ = (uint8_t)bytes[strchr(escapes, p->at[-1]) - escapes];
-		else if (!items_take(p, "u") || !items_unicode(p))
-			return 0;
-	}
-	return 1;
-}
-
-static int items_scalar(struct items *p)
-{
-	static const char digits[] = "0123456789";
-
-	if (items_take_token(p, "\""))
-		return items_string(p);
-	if (items_take_word(p, "true") || items_take_word(p, "false") || items_take_word(p, "null"))
-		return 1;
-	(void)items_take(p, "-");
-	if (!(items_take(p, "0") || items_take_all(p, digits)) || (items_take(p, ".") && !items_take_all(p, digits)))
-		return 0;
-	if (!items_take(p, "eE"))
-		return 1;
-	(void)items_take(p, "+-");
-	return items_take_all(p, digits);
-}
-
-static int items_value(struct items *p)
-{
-	const char *closers[ITEMS_DEPTH_MAX];
-	size_t depth = 0;
-
-	do {
-		if (depth > 0 && closers[depth - 1][0] == '}' &&
-		    !(items_take_token(p, "\"") && items_string(p) && items_take_token(p, ":")))
-			return 0;
-		if (depth < ITEMS_DEPTH_MAX && items_take_token(p, "[{")) {
-			closers[depth] = p->at[-1] == '[' ? "]" : "}";
-			if (!items_take_token(p, closers[depth])) {
-				depth++;
-				continue;
-			}
-		} else if (!items_scalar(p)) {
-			return 0;
-		}
-		while (depth > 0 && !items_take_token(p, ","))
-			if (!items_take(p, closers[--depth]))
-				return 0;
-	} while (depth > 0);
-	return 1;
-}
-
-/* The opening bracket has been read. */
+/* Returns 1 if the array is valid. Its opening bracket has been read. */
 static int items_array(struct items *p)
 {
-	if (items_take_token(p, "]"))
+	struct json_span value;
+
+	if (json_take_mark(&p->rest, ']'))
 		return 1;
 	do {
-		const uint8_t *start;
-
-		(void)items_take_token(p, "");
-		start = p->at;
-		if (!items_value(p))
+		if (!items_value(&p->rest, &value))
 			return 0;
-		if (*start != '"')
-			items_copy(p, start, p->at);
+		if (*value.at == '"')
+			items_unquote(p, value);
+		else
+			items_copy(p, value);
 		items_finish(p);
-	} while (items_take_token(p, ","));
-	return items_take(p, "]");
+	} while (json_take_mark(&p->rest, ','));
+	return json_take_mark(&p->rest, ']');
+}
+
+/* Returns 1 if the text after an opening bracket was meant as the elements of an array. */
+static int items_resembles_array(struct json_span rest)
+{
+	const int first = json_peek(&rest);
+	struct json_span value;
+
+	if (first == JSON_END_OF_TEXT || first == '"' || first == '\'' || first == '{' || first == '[')
+		return 1;
+	return items_value(&rest, &value) && json_take_mark(&rest, ',');
 }
 
 /* Returns 0 if the result is to be read as lines, such as "[draft] a.csv", or one JSON array on each line. */
 static int items_json(struct items *p)
 {
-	struct items first;
+	struct json_span elements;
 
-	if (!items_take_token(p, "["))
+	if (!json_take_mark(&p->rest, '['))
 		return 0;
-	first = *p;
+	elements = p->rest;
 	if (items_array(p)) {
-		if (items_take_token(p, "["))
+		if (json_peek(&p->rest) == '[')
 			return 0;
-		if (p->at == p->end)
+		if (json_peek(&p->rest) == JSON_END_OF_TEXT)
 			return 1;
 	}
 	p->verdict = VERDICT_BAD_JSON;
-	return items_take_token(&first, "\"'{[") || first.at == first.end ||
-	       (items_scalar(&first) && items_take_token(&first, ","));
+	return items_resembles_array(elements);
 }
 
 /* Returns 1 for an object that spans lines. An object on one line is a record of JSON Lines. */
-static int items_is_other_json(struct items p)
+static int items_is_other_json(struct json_span rest)
 {
-	const uint8_t *start;
+	struct json_span value;
 
-	(void)items_take_token(&p, "");
-	start = p.at;
-	return start != p.end && *start == '{' && items_value(&p) &&
-	       memchr(start, '\n', (size_t)(p.at - start)) != NULL;
+	return json_peek(&rest) == '{' && items_value(&rest, &value) &&
+	       memchr(value.at, '\n', json_span_len(value)) != NULL;
 }
 
 static void items_lines(struct items *p)
 {
-	while (p->at != p->end) {
-		const uint8_t *start = p->at, *end = memchr(start, '\n', (size_t)(p->end - start));
+	while (p->rest.at != p->rest.end) {
+		const char *const newline = memchr(p->rest.at, '\n', json_span_len(p->rest));
+		struct json_span line = { p->rest.at, newline != NULL ? newline : p->rest.end }, after_blanks = line;
 
-		end = end != NULL ? end : p->end;
-		(void)items_take_all(p, " \t\r");
-		if (p->at != end) {
-			items_copy(p, start, end - (end[-1] == '\r'));
-			items_finish(p);
-		}
-		p->at = end + (end != p->end);
+		p->rest.at = line.end + (newline != NULL);
+		if (json_peek(&after_blanks) == JSON_END_OF_TEXT)
+			continue;
+		line.end -= line.end[-1] == '\r';
+		items_copy(p, line);
+		items_finish(p);
 	}
 }
 
 size_t items_parse(const uint8_t *result, size_t len, int options, uint8_t *out)
 {
-	struct items p = { result, len > 0 ? result + len : result, out + 1, out + 1, 0, VERDICT_ITEMS, 0 }, json;
+	const char *const text = len > 0 ? (const char *)result : "";
+	char *const first = (char *)out + 1;
+	struct items p = { { text + utf8_mark_len(text, len), text + len }, first, first, 0, VERDICT_ITEMS, 0 }, json;
 
-	if (len > 0)
-		p.at += utf8_mark_len(result, len);
 	json = p;
 	if (items_json(&json))
 		p = json;
-	else if (!(options & ITEMS_WERE_ACCEPTED) && items_is_other_json(p))
+	else if (!(options & ITEMS_WERE_ACCEPTED) && items_is_other_json(p.rest))
 		p.verdict = VERDICT_BAD_JSON;
 	else
 		items_lines(&p);
-	if (p.verdict == VERDICT_ITEMS && (size_t)(p.out - out - 1) - p.count > DTSS_ITEMS_BYTES_MAX)
+	if (p.verdict == VERDICT_ITEMS && (size_t)(p.out - first) - p.count > DTSS_ITEMS_BYTES_MAX)
 		p.verdict = VERDICT_ITEMS_TOO_LONG;
 	if (p.verdict == VERDICT_ITEMS && p.has_null && options & ITEMS_REJECT_NULL)
 		p.verdict = VERDICT_NULL_ITEM;
 	out[0] = p.verdict;
-	return p.verdict == VERDICT_ITEMS ? (size_t)(p.out - out) : 1;
+	return p.verdict == VERDICT_ITEMS ? (size_t)(p.out - first) + 1 : 1;
 }
