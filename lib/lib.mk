@@ -125,7 +125,7 @@ $(BUILD)/dtss.c: $(BUILD)/dtss.h lib/amalgamate.awk $(all_lib_sources) $(sqlite_
 		sqlite=1 $(call with_parts,$(sqlite_sources)) >$@
 $(BUILD)/dtss.h: lib/amalgamate.awk include/dtss.h $(wildcard include/dtss/*.h)
 	$(call say,ONE $@)
-	$(amalgamate) include/dtss.h >$@
+	$(amalgamate) include/dtss.h include/dtss/cpp.h >$@
 
 # The core: the two engines, and those parts of the codec that they and their drivers call.
 engine_codec := array_labels batch_* block classify container cut heartbeat_check image indices message_* order parts pass \

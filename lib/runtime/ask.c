@@ -84,19 +84,33 @@ static void ask_explain(const struct dtss_answer *answer, uint32_t reason, char 
 		snprintf(message, HUB_MESSAGE_MAX, "%s", problem->expected);
 }
 
-static void ask_done(struct hub *h, struct hub_ask *ask, int result)
+/* Removes the request from those that wait, and returns it. Returns NULL if its caller has given up. */
+static struct hub_ask *ask_take(struct hub *h, uint64_t token)
 {
-	struct hub_ask **link = &h->asks;
+	struct hub_ask **link = &h->asks, *ask;
 
-	while (*link != ask)
-		link = &(*link)->next;
-	*link = ask->next;
+	while ((ask = *link) != NULL && ask->request.token != token)
+		link = &ask->next;
+	if (ask != NULL)
+		*link = ask->next;
+	return ask;
+}
+
+static void ask_done(struct hub_ask *ask, int result)
+{
 	ask->result = result;
 	ask->done = 1;
 	if (ask->came != NULL)
 		pthread_cond_signal(ask->came);
 	if (ask->answered != NULL)
 		ask->answered(ask);
+}
+
+/* Ends a request without its response, which is ignored if it still arrives. */
+static void ask_drop(struct hub *h, struct hub_ask *ask, int error)
+{
+	(void)ask_take(h, ask->request.token);
+	ask_done(ask, error);
 }
 
 static void ask_note_missing(struct hub *h, char *missing)
@@ -119,10 +133,12 @@ static void ask_explain_version(struct hub_ask *ask, const char *sentence)
 
 void hub_answered(struct hub *h, const struct dtss_answer *answer)
 {
-	struct hub_ask *ask = (struct hub_ask *)(uintptr_t)answer->token;
+	struct hub_ask *ask = ask_take(h, answer->token);
 	const struct dtss_problem *problem = &answer->problem;
 	const struct dtss_warning *warning;
 
+	if (ask == NULL)
+		return;
 	ask->reason = dtss_node_answer_reason(h->node, answer);
 	for (size_t i = 0; ask->warnings != NULL && (warning = dtss_node_answer_warning(h->node, i)) != NULL; i++)
 		hub_warning_add(ask->warnings, warning);
@@ -130,6 +146,8 @@ void hub_answered(struct hub *h, const struct dtss_answer *answer)
 		ask_note_missing(h, ask->missing);
 	if (answer->result == 0 && ask->keep != NULL)
 		ask->keep(ask, answer);
+	if (answer->result < 0 && ask->refused != NULL)
+		ask->refused(ask, answer);
 	if (answer->result == DTSS_E_CONFLICT && ask->request.type == DTSS_REQUEST_SUBMIT)
 		*(uint64_t *)ask->out = answer->u.submit.conflict.v;
 	if (answer->result < 0 && ask->message != NULL && problem->field != NULL && problem->field[0] != '\0')
@@ -144,13 +162,13 @@ void hub_answered(struct hub *h, const struct dtss_answer *answer)
 			       strcmp(problem->field, DTSS_CELL_FIELD) == 0;
 	if (ask->is_cell_problem && ask->cell_problem != NULL)
 		ask_explain(answer, ask->reason, ask->cell_problem);
-	ask_done(h, ask, answer->result);
+	ask_done(ask, answer->result);
 }
 
 void hub_asks_drop(struct hub *h, int error)
 {
 	while (h->asks != NULL)
-		ask_done(h, h->asks, error);
+		ask_drop(h, h->asks, error);
 }
 
 uint64_t hub_turn_deadlines(struct hub *h, struct dtss_time now)
@@ -171,7 +189,7 @@ int hub_begin(struct hub *h, struct hub_ask *ask)
 	int rc;
 
 	ask->request.size = sizeof ask->request;
-	ask->request.token = (uint64_t)(uintptr_t)ask;
+	ask->request.token = ++h->last_token;
 	if (ask->missing != NULL)
 		ask->request.cell_flags |= DTSS_CELLS_PARTIAL;
 	ask->done = 0;
@@ -184,12 +202,30 @@ int hub_begin(struct hub *h, struct hub_ask *ask)
 	return 0;
 }
 
+/* With the lock. Waits for the response, or until the hub's limit has passed. */
+static void ask_wait(struct hub *h, struct hub_ask *ask)
+{
+	struct hub_timer timer = { .limit = &h->limit };
+
+	while (!ask->done && h->limit.ms == NULL)
+		pthread_cond_wait(ask->came, &h->lock);
+	while (!ask->done) {
+		const struct timespec until = hub_until(HUB_LIMIT_POLL_MS);
+
+		if (hub_timer_has_expired(&timer))
+			ask_drop(h, ask, DTSS_E_UNKNOWN);
+		else
+			(void)pthread_cond_timedwait(ask->came, &h->lock, &until);
+	}
+}
+
 int hub_ask(struct hub *h, struct hub_ask *ask, uint32_t type)
 {
-	pthread_cond_t came = PTHREAD_COND_INITIALIZER;
+	pthread_cond_t came;
 	char cell_problem[HUB_MESSAGE_MAX];
 	int rc;
 
+	pthread_cond_init(&came, &h->clock);
 	ask->request.type = type;
 	ask->came = &came;
 	ask->cell_problem = cell_problem;
@@ -200,8 +236,7 @@ int hub_ask(struct hub *h, struct hub_ask *ask, uint32_t type)
 	rc = hub_begin(h, ask);
 	if (rc == 0) {
 		hub_turn(h);
-		while (!ask->done)
-			pthread_cond_wait(&came, &h->lock);
+		ask_wait(h, ask);
 		rc = ask->result;
 	}
 	pthread_mutex_unlock(&h->lock);

@@ -3,7 +3,7 @@
 #include <string.h>
 #include "runtime/impl.h"
 
-/* Names the cause of an idempotency key conflict, in the terms of the Python package or of <dtss/app.h>. */
+/* Names the cause of an idempotency key conflict, in the terms of the Python package, <dtss/app.h> or <dtss.hpp>. */
 
 struct conflict {
 	const struct dtss_task_spec *given;
@@ -14,17 +14,18 @@ struct conflict {
 /* Returns the name of the option that sets a field. */
 static const char *conflict_option(const struct conflict *conflict, const struct dtss_difference *difference)
 {
-	static const char *const options[][3] = {
+	static const char *const options[][4] = {
 		/* the field, then one column for each enum hub_terms */
-		{ "name", "the function", "the name" },
-		{ "image", "the image", "the image" },
-		{ "payload", "the arguments", "the payload" },
-		{ "attempts_max", "retries", "options.retries" },
-		{ "backoff_ms_min", "backoff", "options.backoff_ms" },
-		{ "timeout_ms", "timeout", "options.timeout_ms" },
-		{ "not_before", "delay", "options.delay_ms" },
-		{ "debounce_ms", "debounce", "debounce_ms" },
-		{ "debounce_max_ms", "debounce_max", "debounce_max_ms" },
+		{ "name", "the function", "the name", "name" },
+		{ "image", "the image", "the image", "image" },
+		{ "payload", "the arguments", "the payload", "payload" },
+		{ "attempts_max", "retries", "options.retries", "attempts" },
+		{ "backoff_ms_min", "backoff", "options.backoff_ms", "backoff_ms" },
+		{ "timeout_ms", "timeout", "options.timeout_ms", "timeout_ms" },
+		{ "not_before", "delay", "options.delay_ms", "delay_ms or not_before_ns" },
+		{ "debounce_ms", "debounce", "debounce_ms", "debounce_ms" },
+		{ "debounce_max_ms", "debounce_max", "debounce_max_ms", "debounce_max_ms" },
+		{ "rate", "rate", "rate", "rates" },
 	};
 	const char *field = strcmp(difference->field, "retry") == 0 ? difference->member : difference->field;
 
@@ -52,7 +53,12 @@ static void conflict_compare(struct hub_ask *ask, const struct dtss_answer *answ
 		given.not_before_ns = stored.not_before_ns;
 		given.after_count = stored.after_count = 0;
 	}
-	if (dtss_spec_diff(&given, &stored, DTSS_DIFF_KEY, &first, 1) > 0)
+	if (dtss_spec_diff(&given, &stored, DTSS_DIFF_KEY, &first, 1) == 0)
+		return;
+	if (conflict->terms == HUB_TERMS_CPP)
+		(void)snprintf(conflict->message + len, HUB_MESSAGE_MAX - len, ", which differs in %s",
+			       conflict_option(conflict, &first));
+	else
 		(void)snprintf(conflict->message + len, HUB_MESSAGE_MAX - len, " (%s differ%s)",
 			       conflict_option(conflict, &first),
 			       conflict->terms == HUB_TERMS_PYTHON && strcmp(first.field, "payload") == 0 ? "" : "s");

@@ -271,6 +271,17 @@ int hub_classify(struct hub *h, uint64_t fence, struct dtss_attempt_facts *facts
 	return rc < 0 ? rc : ret_outcome->cause == DTSS_CAUSE_EXIT && ret_outcome->exit_code == 0;
 }
 
+int hub_is_storing(struct hub *h, uint64_t task)
+{
+	int is_storing = 0;
+
+	pthread_mutex_lock(&h->lock);
+	for (const struct hub_end *end = h->ends; end != NULL; end = end->next)
+		is_storing |= end->append.request.u.log_append.task.v == task;
+	pthread_mutex_unlock(&h->lock);
+	return is_storing;
+}
+
 int hub_flush(struct hub *h, int timeout_ms)
 {
 	struct timespec until = hub_until(timeout_ms);

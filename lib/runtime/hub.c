@@ -289,10 +289,23 @@ void hub_destroy(struct hub *h)
 	free(h);
 }
 
+int hub_timer_has_expired(void *ctx)
+{
+	struct hub_timer *timer = ctx;
+	const uint64_t limit_ms = timer->limit->ms(timer->limit->ctx), now_ns = dtss_now().mono_ns;
+
+	if (limit_ms == 0)
+		timer->since_ns = 0;
+	else if (timer->since_ns == 0)
+		timer->since_ns = now_ns;
+	return limit_ms != 0 && (now_ns - timer->since_ns) / NS_PER_MS >= limit_ms;
+}
+
 int hub_open_node(struct hub *h, const struct hub_config *cfg, struct dtss_node **ret_node, char *message)
 {
 	const struct dtss_mem mem = hub_recycler_mem(&h->recycler);
 	struct dtss_node_config node = { .size = sizeof node };
+	struct hub_timer timer = { .limit = &h->limit };
 	int rc;
 
 	node.wire = cfg->wire;
@@ -305,7 +318,7 @@ int hub_open_node(struct hub *h, const struct hub_config *cfg, struct dtss_node 
 	node.reason = cfg->reason;
 	node.message = message;
 	node.message_cap = message != NULL ? HUB_MESSAGE_MAX : 0;
-	rc = dtss_node_open(ret_node, &node, dtss_now());
+	rc = dtss_private_open(ret_node, &node, dtss_now(), h->limit.ms != NULL ? hub_timer_has_expired : NULL, &timer);
 	if (rc < 0)
 		*ret_node = NULL;
 	else
@@ -334,7 +347,7 @@ static struct hub *hub_new(void)
 	return h;
 }
 
-int hub_open(struct hub **ret_hub, const struct hub_config *cfg, char *message)
+int hub_open_limited(struct hub **ret_hub, const struct hub_config *cfg, const struct hub_limit *limit, char *message)
 {
 	struct hub *h = hub_new();
 	int rc;
@@ -344,6 +357,7 @@ int hub_open(struct hub **ret_hub, const struct hub_config *cfg, char *message)
 		cfg->wire->ops->close(cfg->wire);
 	if (h == NULL)
 		return rc;
+	h->limit = *limit;
 	if (rc == 0)
 		rc = hub_open_node(h, cfg, &h->node, message);
 	if (rc == 0)
@@ -353,6 +367,11 @@ int hub_open(struct hub **ret_hub, const struct hub_config *cfg, char *message)
 	else
 		*ret_hub = h;
 	return rc;
+}
+
+int hub_open(struct hub **ret_hub, const struct hub_config *cfg, char *message)
+{
+	return hub_open_limited(ret_hub, cfg, &(struct hub_limit){ NULL, NULL }, message);
 }
 
 void hub_close(struct hub *h)

@@ -51,6 +51,8 @@ struct hub_work {
 	const char *owner; /* or "" */
 	const char *token; /* of the attempt, or "" */
 	struct hub_work *next;
+	const void *spec; /* the whole specification, encoded; NULL unless the hub keeps them */
+	size_t spec_len;
 };
 
 /* It is allocated only for a response or a task that has warnings. Free it with hub_warnings_free(). */

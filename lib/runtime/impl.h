@@ -3,6 +3,7 @@
 #define HUB_IMPL_H
 
 #include <pthread.h>
+#include <sys/types.h>
 #include "runtime/deadlock.h"
 #include "runtime/hub.h"
 #include "runtime/recycle.h"
@@ -36,6 +37,8 @@ int hub_found_give(struct hub_found *found, int rc, struct hub_work **ret_list);
 struct hub_ask {
 	struct dtss_request request;
 	void (*keep)(struct hub_ask *ask, const struct dtss_answer *answer);
+	/* If set, it is called instead of keep for a response with an error. */
+	void (*refused)(struct hub_ask *ask, const struct dtss_answer *answer);
 	void *out;
 	char *message;
 	struct hub_warnings **warnings; /* NULL, or where the warnings of the response go */
@@ -93,6 +96,21 @@ struct hub_attempt_warning {
 void hub_attempt_warnings_attach(struct hub *hub, struct hub_end *end);
 void hub_attempt_warnings_free(struct hub_attempt_warning *list);
 
+#define HUB_LIMIT_POLL_MS 100 /* between two checks of a struct hub_limit */
+
+/* Limits the time for which a thread waits for the scheduler, as during a shutdown. */
+struct hub_limit {
+	/* Returns the limit for the calling thread, or 0 while it has none. It may be called with the lock. NULL: no limits. */
+	uint64_t (*ms)(void *ctx);
+	void *ctx;
+};
+
+/* One wait under such a limit, whose time runs from the first check that finds a limit. */
+struct hub_timer {
+	const struct hub_limit *limit;
+	uint64_t since_ns; /* 0: it is not running */
+};
+
 /* See resume.c. */
 struct hub_resume {
 	struct dtss_wire *wire; /* NULL: DTSS_E_REPLACED is final */
@@ -129,7 +147,10 @@ struct hub {
 	int logged;       /* the node's error when hub_log_disk() last looked */
 	struct hub_work *work;
 	struct hub_work **work_last;
+	int keeps_specs; /* see hub_keep_specs() */
 	struct hub_ask *asks;
+	uint64_t last_token; /* of a request */
+	struct hub_limit limit;
 	struct hub_end *ends;
 	struct hub_end **ends_last;
 	int end_count;
@@ -151,6 +172,27 @@ struct hub {
 	void *turn_ctx;
 };
 
+/*
+ * Like hub_open(). Once the limit has passed, opening fails as it does after DTSS_LINK_PATIENCE_MS, and hub_ask() returns
+ * DTSS_E_UNKNOWN, although the scheduler may still execute the request.
+ */
+int hub_open_limited(struct hub **ret_hub, const struct hub_config *cfg, const struct hub_limit *limit, char *message);
+int hub_timer_has_expired(void *timer); /* a struct hub_timer */
+/* work.c: from now on, each attempt from hub_take() includes its whole specification. */
+void hub_keep_specs(struct hub *hub);
+/* end.c: returns 1 while the hub has an outcome of this task that is not stored yet. Call it without the lock. */
+int hub_is_storing(struct hub *hub, uint64_t task);
+/*
+ * wait.c: watches the task, and calls must_sleep(ctx) without the lock. That function reads the task, and returns 1, 0 or an
+ * error. After a 1, this one sleeps for up to timeout_ms. It returns that error, 1 if the task may have ended since, or 0.
+ */
+int hub_await(struct hub *hub, uint64_t task, int timeout_ms, int (*must_sleep)(void *ctx), void *ctx);
+/* process.c: gets the ID of this process, for hub_is_inherited(). Returns 0 or DTSS_E_NOMEM. */
+int hub_process_id(pid_t *ret_pid);
+int hub_is_inherited(pid_t owner); /* Returns 1 in a child that the owner has forked. */
+/* address.c: these return 1 if the location is the address of a scheduler, and if that address needs TLS. */
+int hub_is_address(const char *location);
+int hub_address_is_secure(const char *location);
 int hub_open_node(struct hub *hub, const struct hub_config *cfg, struct dtss_node **ret_node, char *message);
 /* resume.c: lets a hub that was opened with cfg->wire continue after its store has lost commits. */
 void hub_resume_enable(struct hub *hub, const struct hub_config *cfg);
@@ -216,7 +258,7 @@ void hub_warning_add(struct hub_warnings **warnings, const struct dtss_warning *
 /* warning.c: returns 1 if the cron expression means other times in UTC than in this process's time zone. */
 int hub_cron_depends_on_zone(const char *when);
 
-enum hub_terms { HUB_TERMS_PYTHON = 1, HUB_TERMS_C };
+enum hub_terms { HUB_TERMS_PYTHON = 1, HUB_TERMS_C, HUB_TERMS_CPP };
 
 /* Appends to message the option in which spec differs from the task that has its key, if that can be determined. */
 void hub_explain_conflict(struct hub *h, const struct dtss_task_spec *spec, uint64_t task, enum hub_terms terms,

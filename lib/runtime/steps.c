@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 #include <poll.h>
 #include <stdlib.h>
+#include <string.h>
 #include "base/units.h"
-#include "runtime/impl.h"
+#include "runtime/job.h"
 
 /* These are plain log requests, so any process that knows the attempt's fencing token can make them. */
 
@@ -103,4 +104,72 @@ int hub_record(struct hub *h, uint64_t task, uint64_t fence, const struct dtss_s
 	if (rc == 0)
 		*offset += chunk.len;
 	return rc;
+}
+
+/* ---- the steps of a job in this process ---- */
+
+int hub_job_step_find(struct hub_job *job, const char *name, struct hub_work **ret_step)
+{
+	struct hub_work *step;
+	int rc = 0;
+
+	if (!job->steps_read) {
+		const uint64_t begun = hub_job_stall_begin(job);
+
+		rc = hub_job_note(job, hub_steps(job->hub, job->work->task, job->work->fence, &job->steps));
+		hub_job_stall_end(job, begun);
+		job->steps_read = rc == 0;
+	}
+	for (step = job->steps; step != NULL && strcmp(step->name, name) != 0; step = step->next)
+		;
+	*ret_step = step;
+	return rc;
+}
+
+/* Stores the steps from this one to the end of the list. */
+static int steps_store(struct hub_job *job, const struct hub_work *first)
+{
+	const uint64_t begun = hub_job_stall_begin(job);
+	struct dtss_step *steps;
+	size_t count = 1, i = 0;
+	int rc;
+
+	for (const struct hub_work *at = first->next; at != NULL; at = at->next)
+		count++;
+	steps = calloc(count, sizeof *steps);
+	if (steps == NULL)
+		return DTSS_E_NOMEM;
+	for (const struct hub_work *at = first; at != NULL; at = at->next)
+		steps[i++] = (struct dtss_step){ at->name, at->payload, at->len };
+	rc = hub_record(job->hub, job->work->task, job->work->fence, steps, count, &job->steps_offset);
+	hub_job_stall_end(job, begun);
+	free(steps);
+	return rc;
+}
+
+/* The first record of an attempt repeats the steps of earlier attempts, because a later attempt reads only the last record. */
+int hub_job_step_add(struct hub_job *job, const struct dtss_step *step)
+{
+	const struct dtss_task_spec entry = {
+		.size = sizeof entry, .name = step->name, .payload = step->value, .payload_len = step->value_len
+	};
+	struct hub_work **link = &job->steps;
+	int rc;
+
+	if (job->steps_error < 0)
+		return job->steps_error;
+	while (*link != NULL)
+		link = &(*link)->next;
+	*link = hub_work_new(&entry, NULL);
+	if (*link == NULL)
+		return DTSS_E_NOMEM;
+	(*link)->fence = job->work->fence;
+	rc = steps_store(job, job->steps_offset == 0 ? job->steps : *link);
+	if (rc < 0) {
+		hub_free(*link);
+		*link = NULL;
+	}
+	if (rc == DTSS_E_UNKNOWN)
+		job->steps_error = rc;
+	return hub_job_note(job, rc);
 }

@@ -93,7 +93,7 @@ void hub_waiter_remove(struct hub *h, struct hub_waiter *w)
 	h->waiting--;
 }
 
-int hub_wait(struct hub *h, uint64_t task, int timeout_ms, struct hub_task *ret_task)
+int hub_await(struct hub *h, uint64_t task, int timeout_ms, int (*must_sleep)(void *ctx), void *ctx)
 {
 	struct waiter_thread w = { .waiter = { .task = task, .heard = waiter_wake } };
 	struct timespec until = hub_until(timeout_ms);
@@ -104,17 +104,36 @@ int hub_wait(struct hub *h, uint64_t task, int timeout_ms, struct hub_task *ret_
 	pthread_cond_init(&w.came, &h->clock);
 	hub_waiter_add(h, &w.waiter);
 	pthread_mutex_unlock(&h->lock);
-	rc = hub_task(h, task, ret_task);
+	rc = must_sleep(ctx);
 	pthread_mutex_lock(&h->lock);
-	if (rc == 0 && !dtss_task_state_terminal(ret_task->state)) {
-		while (!w.waiter.ended && rc == 0)
-			rc = pthread_cond_timedwait(&w.came, &h->lock, &until);
+	if (rc == 1) {
+		while (!w.waiter.ended && pthread_cond_timedwait(&w.came, &h->lock, &until) == 0)
+			;
 		rc = w.waiter.ended;
 	}
 	hub_waiter_remove(h, &w.waiter);
 	pthread_mutex_unlock(&h->lock);
 	pthread_cond_destroy(&w.came);
 	return rc;
+}
+
+struct waiter_read {
+	struct hub *hub;
+	uint64_t id;
+	struct hub_task *task;
+};
+
+static int waiter_is_unfinished(void *ctx)
+{
+	const struct waiter_read *reading = ctx;
+	const int rc = hub_task(reading->hub, reading->id, reading->task);
+
+	return rc < 0 ? rc : !dtss_task_state_terminal(reading->task->state);
+}
+
+int hub_wait(struct hub *h, uint64_t task, int timeout_ms, struct hub_task *ret_task)
+{
+	return hub_await(h, task, timeout_ms, waiter_is_unfinished, &(struct waiter_read){ h, task, ret_task });
 }
 
 int hub_watch_fd(struct hub *h)

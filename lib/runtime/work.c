@@ -51,7 +51,8 @@ static void work_append_lists(struct hub_work *work, char **at, const struct dts
 	work->headers_len = (size_t)(*at - (const char *)work->headers);
 }
 
-struct hub_work *hub_work_new(const struct dtss_task_spec *spec, const char *token)
+/* If spec_len is not 0, the block ends with the encoded specification, which has that length. */
+static struct hub_work *work_new(const struct dtss_task_spec *spec, const char *token, size_t spec_len)
 {
 	const char *name = spec->name != NULL ? spec->name : "", *queue = spec->queue != NULL ? spec->queue : "default";
 	const char *schedule = work_label(spec, SLOT_LABEL_SCHEDULE), *scheduled = work_label(spec, SLOT_LABEL);
@@ -59,7 +60,7 @@ struct hub_work *hub_work_new(const struct dtss_task_spec *spec, const char *tok
 	size_t texts = strlen(name) + 1 + strlen(queue) + 1 + strlen(schedule) + 1 + strlen(scheduled) + 1 +
 		       strlen(owner) + 1 + strlen(secret) + 1 + work_lists_len(spec);
 	const size_t head = (sizeof(struct hub_work) + HUB_ALIGN - 1) / HUB_ALIGN * HUB_ALIGN;
-	struct hub_work *work = malloc(head + spec->payload_len + 1 + texts);
+	struct hub_work *work = malloc(head + spec->payload_len + 1 + texts + spec_len);
 	char *at;
 
 	if (work == NULL)
@@ -80,7 +81,23 @@ struct hub_work *hub_work_new(const struct dtss_task_spec *spec, const char *tok
 	work->owner = work_append(&at, owner);
 	work->token = work_append(&at, secret);
 	work_append_lists(work, &at, spec);
+	if (spec_len > 0) {
+		work->spec = at;
+		work->spec_len = dtss_spec_encode(spec, at, spec_len);
+	}
 	return work;
+}
+
+struct hub_work *hub_work_new(const struct dtss_task_spec *spec, const char *token)
+{
+	return work_new(spec, token, 0);
+}
+
+void hub_keep_specs(struct hub *h)
+{
+	pthread_mutex_lock(&h->lock);
+	h->keeps_specs = 1;
+	pthread_mutex_unlock(&h->lock);
 }
 
 static struct hub_work *work_pop(struct hub *h)
@@ -120,7 +137,8 @@ void hub_turn_takes(struct hub *h, struct dtss_time now)
 			break;
 		if (taken.stop)
 			continue;
-		work = hub_work_new(taken.spec, dtss_node_work_token(h->node, taken.fence));
+		work = work_new(taken.spec, dtss_node_work_token(h->node, taken.fence),
+				h->keeps_specs ? dtss_spec_encode(taken.spec, NULL, 0) : 0);
 		if (work == NULL) {
 			(void)dtss_node_end(h->node, now, taken.fence, &back);
 			break;

@@ -19,6 +19,7 @@ from typing import Iterator
 BORROWED = {"dtss_task_id", "dtss_task_state", "dtss_progress", "dtss_warning", "dtss_missed", "dtss_overlap"}
 BLOCK = re.compile(r"^\.Bd -literal[^\n]*\n((?:#define|typedef|(?:struct|enum) dtss_\w+ \{).*?)^\.Ed$", re.M | re.S)
 OPENING = re.compile(r"\b(struct|enum) (dtss_\w+) \{")
+NOT_API = {"cpp.h"}  # Only <dtss.hpp> uses it.
 MARKER = "end_of_headers"
 # These words add nothing to the name of a field, as in "The ID of the task." or "The size of the structure in bytes."
 FILLER = set("a an the of in its this s name id number task struct structure table bytes".split())
@@ -27,7 +28,8 @@ FILLER = set("a an the of in its this s name id number task struct structure tab
 def preprocess(text: str) -> tuple[str, str]:
     """Return the expanded headers and the expanded text. A macro that the text defines differently is an error."""
     command = [*os.environ.get("CC", "cc").split(), "-E", "-P", "-Werror", "-Iinclude", "-x", "c", "-"]
-    includes = "".join(f"#include <dtss/{header.name}>\n" for header in sorted(Path("include/dtss").glob("*.h")))
+    names = sorted({header.name for header in Path("include/dtss").glob("*.h")} - NOT_API)
+    includes = "".join(f"#include <dtss/{name}>\n" for name in names)
     result = subprocess.run(command, input=f"{includes}{MARKER}\n{text}", stdout=subprocess.PIPE, text=True)
     if result.returncode != 0:
         sys.exit("declarations: a macro on a page differs from the header")

@@ -8,7 +8,7 @@
 #include "base/units.h"
 #include "codec/packed/packed.h"
 #include "runtime/app/error.h"
-#include "runtime/impl.h"
+#include "runtime/job.h"
 
 /*
  * <dtss/app.h> on top of the hub. An app is always a client; host/ provides the scheduler if the location asks for one.
@@ -31,26 +31,20 @@ struct app_handler {
 
 struct dtss_job {
 	struct dtss_app *app;
-	struct hub_work *work;
+	struct hub_job base;
 	atomic_int interrupted; /* 1: the handler has learned that the app is closing */
 	int lacks_room;         /* 1: the size limit has refused a submission of the handler */
-	atomic_int saw_outage;  /* 1: a call of the handler has failed because of an outage */
-	atomic_int stalled;     /* 1: an outage has delayed one of its steps or inputs */
-	pthread_mutex_t lock;   /* protects the rest */
-	void *result;           /* NULL: none */
+	/* base.lock protects the rest. */
+	void *result; /* NULL: none */
 	size_t result_len;
 	int failed; /* 1: the next three fields decide the outcome */
 	uint32_t control;
 	uint64_t delay_ms;
 	char message[DTSS_APP_ERROR_MAX];
-	struct hub_work *steps;   /* of this and earlier attempts, oldest first */
 	struct hub_entry *entry;  /* the job's snapshot, once it is needed */
 	struct dtss_app *owner;   /* a connection with the attempt's token, once it is needed */
-	atomic_int is_renumbered; /* 1: work->attempt is that of dtss_job_attempt() */
+	atomic_int is_renumbered; /* 1: base.work->attempt is that of dtss_job_attempt() */
 	int has_repeated_step;    /* 1: that error is the outcome, whatever the handler reports afterwards */
-	int steps_read;
-	uint64_t steps_offset; /* the bytes that this attempt has stored */
-	int steps_error;       /* of an append that may have been stored, after which the offset is unknown */
 };
 
 enum app_phase { APP_SUBMIT, APP_FIND, APP_GET, APP_GET_CULPRIT, APP_READ_RESULT, APP_CANCEL };
@@ -167,13 +161,8 @@ uint64_t app_deadline_ns(int timeout_ms);
 /* With the lock: waits for the condition until the deadline at the latest. Returns 0 if the deadline had already passed. */
 int app_sleep(struct dtss_app *app, pthread_cond_t *condition, uint64_t deadline_ns);
 
-/* process.c. Makes the app belong to the calling process. Returns 0 or DTSS_E_NOMEM. */
-int app_claim(struct dtss_app *app);
-int app_is_inherited(const struct dtss_app *app); /* Returns 1 in a child that was forked after app_claim(). */
-
 /* connect.c. Takes ownership of the store and the transport. Returns 1 if no other worker can connect to the scheduler. */
 int app_connect(struct dtss_wire **ret_wire, const char *location, struct dtss_app_options *options);
-int app_is_address(const char *location); /* Returns 1 if the location is the address of a scheduler. */
 void app_options_drop(const struct dtss_app_options *options);
 
 /* message.c. message is the hub's description of the error, or "". task is the job that the request was about, or 0. */
@@ -224,7 +213,5 @@ int app_offer(struct dtss_app *app); /* sends the worker's slots and tags to the
 
 /* job.c */
 int app_job_check(const struct dtss_job *job);
-/* Returns the time from which a request that begins now counts as stalled. After the timeout, a delay excuses nothing. */
-uint64_t app_job_stall_ns(const struct dtss_job *job);
 
 #endif

@@ -32,17 +32,6 @@ static int connect_starts(const char *location, const char *prefix)
 	return strncmp(location, prefix, strlen(prefix)) == 0;
 }
 
-static int connect_is_secure(const char *location)
-{
-	return connect_starts(location, "dtsss://") || connect_starts(location, "https://");
-}
-
-int app_is_address(const char *location)
-{
-	return connect_starts(location, "dtss://") || connect_starts(location, "http://") ||
-	       connect_is_secure(location);
-}
-
 static const char *connect_path(const char *location)
 {
 	return connect_starts(location, CONNECT_SHARED) ? location + strlen(CONNECT_SHARED) : location;
@@ -66,7 +55,7 @@ static int connect_kind_of(const char *location, const struct dtss_app_options *
 				location == NULL ? "NULL" : "empty");
 	if (strcmp(location, CONNECT_IN_MEMORY) == 0)
 		return CONNECT_MEMORY;
-	if (app_is_address(location)) {
+	if (hub_is_address(location)) {
 		if (strchr(location, '@') != NULL)
 			return app_fail(DTSS_E_INVALID,
 					"location has a user or password; expected dtss://HOST:PORT, with the "
@@ -176,7 +165,7 @@ static int connect_client(struct dtss_wire **ret_wire, const char *location, con
 {
 	int (*tls_open)(struct dtss_wire **, const char *, const char *, const struct dtss_tls_config *,
 			const struct dtss_mem *) = connect_linked_tls;
-	int secure = connect_is_secure(location);
+	int secure = hub_address_is_secure(location);
 	int rc = secure && tls_open == NULL ? connect_load("libdtss-tls", "dtss_tls_open", &tls_open) : 0;
 
 	if (rc < 0)

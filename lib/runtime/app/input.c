@@ -4,40 +4,20 @@
 
 /* The results of a job's dependencies. These reads wait for no job, so they also work while the app is closing. */
 
-/* Changes *id to the newest successful try of a job. */
-static int input_find(struct dtss_app *app, uint64_t *id)
-{
-	struct hub_task task;
-	int rc = hub_task(app->hub, *id, &task), has_succeeded = 0;
-
-	if (rc < 0)
-		return app_refused(app, rc, *id, "");
-	do {
-		if (task.state == DTSS_TASK_SUCCEEDED) {
-			has_succeeded = 1;
-			*id = task.id;
-		}
-	} while (task.retried_by != 0 && (rc = hub_task(app->hub, task.retried_by, &task)) == 0);
-	if (rc < 0 && rc != DTSS_E_NOT_FOUND) /* A retry may have been removed. */
-		return app_refused(app, rc, *id, "");
-	return has_succeeded ? 0 :
-			       app_fail(DTSS_E_FAILED, "job %" PRIu64 " has no result, because its state is %s",
-					task.id, dtss_task_state_name(task.state));
-}
-
 static int input_read(struct dtss_app *app, uint64_t id, void **ret_result, size_t *ret_len)
 {
-	struct hub_work *result = NULL;
+	struct hub_work *result;
 	struct hub_task task;
-	int rc = input_find(app, &id);
+	int rc = hub_newest_success(app->hub, id, &task);
 
 	if (rc < 0)
-		return rc;
-	rc = hub_result(app->hub, id, &result);
-	if (rc == DTSS_E_NOT_FOUND) /* The job has no result, unless it was removed a moment ago. */
-		rc = hub_task(app->hub, id, &task);
-	if (rc < 0)
 		return app_refused(app, rc, id, "");
+	if (task.state != DTSS_TASK_SUCCEEDED)
+		return app_fail(DTSS_E_FAILED, "job %" PRIu64 " has no result, because its state is %s", task.id,
+				dtss_task_state_name(task.state));
+	rc = hub_optional_result(app->hub, task.id, &result);
+	if (rc < 0)
+		return app_refused(app, rc, task.id, "");
 	*ret_len = result != NULL ? result->len : 0;
 	*ret_result = app_copy(result != NULL ? result->payload : "", *ret_len);
 	hub_free(result);
@@ -47,7 +27,7 @@ static int input_read(struct dtss_app *app, uint64_t id, void **ret_result, size
 /* A worker's token cannot read other jobs. The attempt's token, which acts for the job's owner, can. */
 static int input_read_as_owner(struct dtss_job *job, uint64_t id, void **ret_result, size_t *ret_len)
 {
-	const struct dtss_app_options options = { .size = sizeof options, .token = job->work->token };
+	const struct dtss_app_options options = { .size = sizeof options, .token = job->base.work->token };
 	int rc;
 
 	if (job->app->address == NULL || options.token[0] == '\0')
@@ -65,15 +45,15 @@ int dtss_job_input(struct dtss_job *job, size_t i, void **ret_result, size_t *re
 
 	if ((rc = app_job_check(job)) < 0 || (rc = app_require(ret_result, "ret_result")) < 0)
 		return rc;
-	pthread_mutex_lock(&job->lock);
-	stall_ns = app_job_stall_ns(job);
+	pthread_mutex_lock(&job->base.lock);
+	stall_ns = hub_job_stall_begin(&job->base);
 	if (job->entry == NULL)
-		rc = app_refused(job->app, hub_describe(job->app->hub, job->work->task, &job->entry), job->work->task,
-				 "");
+		rc = app_refused(job->app, hub_describe(job->app->hub, job->base.work->task, &job->entry),
+				 job->base.work->task, "");
 	if (rc == 0 && i < job->entry->spec->after_count)
 		rc = input_read_as_owner(job, job->entry->spec->after[i].task.v, ret_result,
 					 ret_len != NULL ? ret_len : &len);
-	job->stalled |= dtss_now().mono_ns >= stall_ns;
-	pthread_mutex_unlock(&job->lock);
+	hub_job_stall_end(&job->base, stall_ns);
+	pthread_mutex_unlock(&job->base.lock);
 	return app_job_note(job, rc);
 }

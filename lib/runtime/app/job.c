@@ -6,20 +6,11 @@
 
 /* The functions that a handler calls on its job. The app stays open while a handler runs, so they need not enter it. */
 
-#define JOB_STALL_MS 1000 /* A request for steps or inputs that takes this long has waited for an outage. */
-
-uint64_t app_job_stall_ns(const struct dtss_job *job)
-{
-	if (job->work->timeout_ms == 0 || hub_must_stop(job->app->hub, job->work->fence) != 0)
-		return DTSS_NEVER;
-	return dtss_now().mono_ns + JOB_STALL_MS * NS_PER_MS;
-}
-
 int app_job_check(const struct dtss_job *job)
 {
 	if (job == NULL)
 		return app_require(job, "job");
-	return app_is_inherited(job->app) ? app_fail(DTSS_E_FORKED, "the job belongs to the parent process") : 0;
+	return hub_is_inherited(job->app->pid) ? app_fail(DTSS_E_FORKED, "the job belongs to the parent process") : 0;
 }
 
 /* For a NULL job, the accessors set the error and return zeros and empty strings. */
@@ -28,7 +19,7 @@ static const struct hub_work *job_work(const struct dtss_job *job)
 	static const struct hub_work none = { .payload = "", .name = "", .scheduled = "" };
 
 	(void)app_require(job, "job");
-	return job != NULL ? job->work : &none;
+	return job != NULL ? job->base.work : &none;
 }
 
 const void *dtss_job_payload(const struct dtss_job *job, size_t *ret_len)
@@ -48,27 +39,27 @@ const char *dtss_job_name(const struct dtss_job *job)
 	return job_work(job)->name;
 }
 
-/* Fetches job->entry unless the job has it. Returns 1 if it is available. The caller holds job->lock. */
+/* Fetches job->entry unless the job has it. Returns 1 if it is available. The caller holds job->base.lock. */
 static int job_load_entry(struct dtss_job *job)
 {
-	return job->entry != NULL || hub_describe(job->app->hub, job->work->task, &job->entry) == 0;
+	return job->entry != NULL || hub_describe(job->app->hub, job->base.work->task, &job->entry) == 0;
 }
 
 /* The scheduler also numbers the attempts that do not count. If it cannot be asked, its number stands. */
 static void job_renumber(struct dtss_job *job)
 {
-	struct hub_work *work = job->work;
+	struct hub_work *work = job->base.work;
 
-	pthread_mutex_lock(&job->lock);
+	pthread_mutex_lock(&job->base.lock);
 	if (!job->is_renumbered && work->attempt > 1 && job_load_entry(job) && job->entry->runs < work->attempt)
 		work->attempt = job->entry->runs > 0 ? job->entry->runs : 1;
 	job->is_renumbered = 1;
-	pthread_mutex_unlock(&job->lock);
+	pthread_mutex_unlock(&job->base.lock);
 }
 
 uint32_t dtss_job_attempt(const struct dtss_job *job)
 {
-	if (job != NULL && !job->is_renumbered && !app_is_inherited(job->app))
+	if (job != NULL && !job->is_renumbered && !hub_is_inherited(job->app->pid))
 		job_renumber((struct dtss_job *)job);
 	return job_work(job)->attempt;
 }
@@ -79,13 +70,13 @@ int dtss_job_failures(struct dtss_job *job)
 
 	if (rc < 0)
 		return rc;
-	pthread_mutex_lock(&job->lock);
-	if (job->entry == NULL && job->work->attempt > 1)
-		rc = hub_describe(job->app->hub, job->work->task, &job->entry);
+	pthread_mutex_lock(&job->base.lock);
+	if (job->entry == NULL && job->base.work->attempt > 1)
+		rc = hub_describe(job->app->hub, job->base.work->task, &job->entry);
 	if (job->entry != NULL)
 		rc = (int)job->entry->failures;
-	pthread_mutex_unlock(&job->lock);
-	return rc < 0 ? app_refused(job->app, rc, job->work->task, "") : rc;
+	pthread_mutex_unlock(&job->base.lock);
+	return rc < 0 ? app_refused(job->app, rc, job->base.work->task, "") : rc;
 }
 
 uint64_t dtss_job_fence(const struct dtss_job *job)
@@ -120,7 +111,7 @@ int dtss_job_stopping(struct dtss_job *job)
 
 	if (rc < 0)
 		return rc;
-	rc = hub_stopping(job->app->hub, job->work->fence);
+	rc = hub_stopping(job->app->hub, job->base.work->fence);
 	if (rc != 0)
 		return rc == 2 ? DTSS_JOB_TIMED_OUT : DTSS_JOB_CANCELLED;
 	if (!job->app->closing || !job_stop_is_due(job->app))
@@ -137,11 +128,11 @@ int dtss_job_progress(struct dtss_job *job, uint64_t done, uint64_t total, const
 	if (rc < 0)
 		return rc;
 	cut_text(text, sizeof text, message != NULL ? message : "");
-	rc = hub_progress(job->app->hub, job->work->fence, done, total, text);
+	rc = hub_progress(job->app->hub, job->base.work->fence, done, total, text);
 	if (rc == DTSS_E_INVALID || rc == DTSS_E_TOO_BIG)
 		return app_fail(rc, "done is %" PRIu64 " and total is %" PRIu64 "; expected done <= total < 2^53", done,
 				total);
-	return app_refused(job->app, rc == DTSS_E_NOT_FOUND ? DTSS_E_FENCED : rc, job->work->task, "");
+	return app_refused(job->app, rc == DTSS_E_NOT_FOUND ? DTSS_E_FENCED : rc, job->base.work->task, "");
 }
 
 int dtss_job_warn(struct dtss_job *job, uint32_t reason, const char *detail)
@@ -150,14 +141,14 @@ int dtss_job_warn(struct dtss_job *job, uint32_t reason, const char *detail)
 
 	if (rc < 0)
 		return rc;
-	rc = hub_warn(job->app->hub, job->work->fence, reason, detail);
+	rc = hub_warn(job->app->hub, job->base.work->fence, reason, detail);
 	if (rc == DTSS_E_INVALID)
 		return app_fail(rc, "reason is %u; expected a warning, such as DTSS_WARNING_VALUE_CHANGED",
 				(unsigned)reason);
 	if (rc == DTSS_E_FULL)
 		return app_fail(rc, "the attempt already has %d warnings, which is the limit",
 				DTSS_OUTCOME_WARNINGS_MAX);
-	return app_refused(job->app, rc, job->work->task, "");
+	return app_refused(job->app, rc, job->base.work->task, "");
 }
 
 /* Returns 1, which is a handler's status for a failure. The last decision counts. */
@@ -173,7 +164,7 @@ static int job_decide(struct dtss_job *job, uint32_t control, uint64_t delay_ms,
 		control = DTSS_CONTROL_NONE;
 		delay_ms = 0;
 	}
-	pthread_mutex_lock(&job->lock);
+	pthread_mutex_lock(&job->base.lock);
 	if (!job->has_repeated_step) {
 		job->failed = 1;
 		job->control = control;
@@ -181,7 +172,7 @@ static int job_decide(struct dtss_job *job, uint32_t control, uint64_t delay_ms,
 		cut_text(job->message, sizeof job->message,
 			 message != NULL ? message : "the handler reported a failure");
 	}
-	pthread_mutex_unlock(&job->lock);
+	pthread_mutex_unlock(&job->base.lock);
 	return 1;
 }
 
@@ -227,10 +218,10 @@ int dtss_job_set_result(struct dtss_job *job, const void *result, size_t result_
 		(void)job_decide(job, rc == DTSS_E_NOMEM ? DTSS_CONTROL_NONE : DTSS_CONTROL_FATAL, 0, dtss_app_error());
 		return rc;
 	}
-	pthread_mutex_lock(&job->lock);
+	pthread_mutex_lock(&job->base.lock);
 	free(job->result);
 	job->result = copy;
 	job->result_len = result_len;
-	pthread_mutex_unlock(&job->lock);
+	pthread_mutex_unlock(&job->base.lock);
 	return 0;
 }

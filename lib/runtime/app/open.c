@@ -24,7 +24,7 @@ int app_enter(struct dtss_app *app)
 
 	if (app == NULL)
 		return app_require(app, "app");
-	if (app_is_inherited(app))
+	if (hub_is_inherited(app->pid))
 		return app_fail(DTSS_E_FORKED, "the app belongs to the parent process; open the app after fork()");
 	pthread_mutex_lock(&app->lock);
 	closed = app->closed;
@@ -169,8 +169,8 @@ static int app_prepare(struct dtss_app *app, const struct dtss_app_options *opti
 	if (rc == 0 && (options->prefetch < -1 || options->prefetch > DTSS_PREFETCH_MAX))
 		rc = app_fail(DTSS_E_INVALID, "options.prefetch is %" PRId64 "; expected -1 (off) to %d",
 			      options->prefetch, DTSS_PREFETCH_MAX);
-	if (rc == 0)
-		rc = app_claim(app);
+	if (rc == 0 && hub_process_id(&app->pid) < 0)
+		rc = app_no_memory();
 	if (rc < 0)
 		return rc;
 	if (options->prefetch >= 0)
@@ -200,7 +200,7 @@ int dtss_app_open(struct dtss_app **ret_app, const char *location, const struct 
 		app = calloc(1, sizeof *app);
 		rc = app != NULL ? app_prepare(app, &copy) : app_no_memory();
 	}
-	if (rc == 0 && app != NULL && location != NULL && app_is_address(location) &&
+	if (rc == 0 && app != NULL && location != NULL && hub_is_address(location) &&
 	    (app->address = strdup(location)) == NULL)
 		rc = app_no_memory();
 	if (rc < 0)

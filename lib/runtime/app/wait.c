@@ -25,16 +25,16 @@ static int wait_check_job(struct dtss_app *app, const struct dtss_job *job, uint
 	struct hub_text *text;
 	int rc = 0;
 
-	if (task == job->work->task)
+	if (task == job->base.work->task)
 		return app_fail(DTSS_E_STATE, "job %" PRIu64 " cannot wait for itself", task);
-	if (hub_wait_is_cycle(app->hub, job->work->task, task))
+	if (hub_wait_is_cycle(app->hub, job->base.work->task, task))
 		return app_fail(DTSS_E_STATE,
 				"deadlock: job %" PRIu64 " depends on job %" PRIu64 ", which is waiting for it", task,
-				job->work->task);
+				job->base.work->task);
 	text = malloc(sizeof *text);
 	if (text == NULL)
 		return app_no_memory();
-	if (hub_wait_check(app->hub, task, job->work->task, job->work->fence, text) == 0 && text->len > 0)
+	if (hub_wait_check(app->hub, task, job->base.work->task, job->base.work->fence, text) == 0 && text->len > 0)
 		rc = app_fail(DTSS_E_STATE, "%.*s", (int)text->len, text->text);
 	free(text);
 	return rc;
@@ -69,7 +69,7 @@ static int wait_has_handler(void *app, const char *name)
 static void wait_begin_in_handler(struct dtss_app *app, struct app_waiter *waiter)
 {
 	waiter->in_handler = (struct hub_handler_wait){ .task = waiter->task,
-							.waiter = waiter->job->work->task,
+							.waiter = waiter->job->base.work->task,
 							.deadline_ns = waiter->deadline_ns,
 							.peers_ms = HUB_DEADLOCK_MS,
 							.is_private = app->is_alone,

@@ -33,17 +33,15 @@ struct dtss_submitter app_submitter(const struct dtss_app *app, uint64_t detach)
 	struct dtss_submitter submitter = { .detach = detach };
 
 	if (job != NULL && (job->app == app || app_shares_store(job->app, app))) {
-		submitter.task.v = job->work->task;
-		submitter.fence = job->work->fence;
+		submitter.task.v = job->base.work->task;
+		submitter.fence = job->base.work->fence;
 	}
 	return submitter;
 }
 
 int app_job_note(struct dtss_job *job, int error)
 {
-	if (job != NULL && dtss_error_is_outage(error))
-		job->saw_outage = 1;
-	return error;
+	return job != NULL ? hub_job_note(&job->base, error) : error;
 }
 
 /* Handlers are only added at the front, and never change. */
@@ -188,32 +186,6 @@ static void app_count_decline(struct dtss_app *app)
 
 /* ---- one attempt ---- */
 
-/* Reports the outcome that follows from the facts. Without memory for a report, the attempt would keep its lease for ever. */
-static void app_report(struct dtss_job *job, struct dtss_attempt_facts facts)
-{
-	const struct hub_work *work = job->work;
-	struct hub *hub = job->app->hub;
-	struct dtss_typed_outcome outcome = { .size = sizeof outcome };
-	const size_t message_len = strlen(job->message);
-	const size_t len = message_len > DTSS_DETAIL_LEN_MAX ? message_len :
-							       0; /* A cut message is also stored whole. */
-	const int is_plain_success = facts.cause == DTSS_CAUSE_EXIT && facts.exit_code == 0 && !facts.has_stalled &&
-				     !facts.is_interrupted;
-	const int has_succeeded = is_plain_success || hub_classify(hub, work->fence, &facts, &outcome) == 1;
-
-	for (;;) {
-		int rc;
-
-		if (has_succeeded)
-			rc = hub_finish(hub, work->task, work->fence, job->result, job->result_len);
-		else
-			rc = hub_fail(hub, work->task, work->fence, &outcome, len > 0 ? job->message : NULL, len);
-		if (rc != DTSS_E_NOMEM)
-			return;
-		(void)poll(NULL, 0, WORKER_RETRY_MS);
-	}
-}
-
 /* A snooze adds no record to the full store. It grows, so that the newer jobs, which free the room, get their turn. */
 static void app_wait_for_room(struct dtss_job *job)
 {
@@ -229,8 +201,8 @@ static void app_wait_for_room(struct dtss_job *job)
 		(void)fprintf(stderr,
 			      "dtss: job %" PRIu64 " will run again because the store has no room for the jobs that it "
 			      "submits; raise store_bytes_max, or tasks_bytes_max of dtssd\n",
-			      job->work->task);
-	if (hub_task(job->app->hub, job->work->task, &task) == 0)
+			      job->base.work->task);
+	if (hub_task(job->app->hub, job->base.work->task, &task) == 0)
 		step = task.snoozes < WORKER_ROOM_STEPS ? task.snoozes + 1 : WORKER_ROOM_STEPS;
 	job->control = DTSS_CONTROL_SNOOZE;
 	job->delay_ms = step * step * WORKER_RETRY_MS;
@@ -240,7 +212,6 @@ static void app_wait_for_room(struct dtss_job *job)
 static struct dtss_attempt_facts app_facts(const struct dtss_job *job, int status)
 {
 	const int has_failed = status != 0 || job->failed;
-	const int has_stalled = job->stalled && hub_must_stop(job->app->hub, job->work->fence) == 2;
 
 	return (struct dtss_attempt_facts){ .size = sizeof(struct dtss_attempt_facts),
 					    .cause = DTSS_CAUSE_EXIT,
@@ -248,8 +219,6 @@ static struct dtss_attempt_facts app_facts(const struct dtss_job *job, int statu
 					    .message = job->message,
 					    .delay_ms = job->delay_ms,
 					    .control = job->control,
-					    .outage = job->saw_outage ? DTSS_CIRCUMSTANCE_TRANSIENT : 0,
-					    .has_stalled = has_stalled != 0,
 					    .is_interrupted = job->interrupted != 0 };
 }
 
@@ -261,16 +230,16 @@ static void app_call_handler(struct dtss_job *job, const struct app_handler *han
 	app_thread_job = job;
 	status = handler->function(job, handler->ctx);
 	app_thread_job = NULL;
-	if (app_is_inherited(job->app)) /* The handler has forked, and has returned in the child too. */
+	if (hub_is_inherited(job->app->pid)) /* The handler has forked, and has returned in the child too. */
 		_exit(status != 0);
 	/* After a timeout, the handler has only obeyed the request to stop. The cause of the outcome explains that. */
-	if (status != 0 && !job->failed && hub_stopping(job->app->hub, job->work->fence) != 2)
+	if (status != 0 && !job->failed && hub_stopping(job->app->hub, job->base.work->fence) != 2)
 		(void)snprintf(job->message, sizeof job->message, "the handler returned %d%s%.900s", status,
 			       errors != app_error_count() ? " after this error: " : "",
 			       errors != app_error_count() ? dtss_app_error() : "");
 	if (job->lacks_room && (status != 0 || job->failed) && !job->interrupted && job->control == DTSS_CONTROL_NONE)
 		app_wait_for_room(job);
-	app_report(job, app_facts(job, status));
+	hub_job_report(&job->base, app_facts(job, status), job->result, job->result_len);
 }
 
 static void app_count_running(struct dtss_app *app, int change)
@@ -288,9 +257,9 @@ static void app_run_job(struct dtss_app *app, struct hub_work *work)
 {
 	const struct app_handler *handler = app_handler_find(app, work->name);
 	struct dtss_attempt_facts unstarted = { .size = sizeof unstarted, .cause = DTSS_CAUSE_RELEASED };
-	struct dtss_job job = { .app = app, .work = work };
+	struct dtss_job job = { .app = app };
 
-	pthread_mutex_init(&job.lock, NULL);
+	hub_job_init(&job.base, app->hub, work);
 	if (handler != NULL && !app->closing) {
 		app_count_running(app, 1);
 		if (work->attempt <= WORKER_RENUMBER_MAX)
@@ -298,22 +267,15 @@ static void app_run_job(struct dtss_app *app, struct hub_work *work)
 		app_call_handler(&job, handler);
 		app_count_running(app, -1);
 	} else {
-		(void)snprintf(job.message, sizeof job.message, "no handler for task name \"%.200s\"", work->name);
 		unstarted.is_declined = handler == NULL;
-		unstarted.message = handler == NULL ? job.message : NULL;
-		app_report(&job, unstarted);
+		hub_job_report(&job.base, unstarted, NULL, 0);
 		if (!app->closing)
 			app_count_decline(app);
-	}
-	pthread_mutex_destroy(&job.lock);
-	for (struct hub_work *step = job.steps, *next; step != NULL; step = next) {
-		next = step->next;
-		hub_free(step);
 	}
 	(void)dtss_app_close(job.owner, 0); /* It has only read. */
 	hub_entries_free(job.entry);
 	free(job.result);
-	hub_free(work);
+	hub_job_clear(&job.base);
 }
 
 /* ---- the threads ---- */

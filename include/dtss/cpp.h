@@ -1,0 +1,161 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef DTSS_CPP_H
+#define DTSS_CPP_H
+
+#include <dtss/app.h>
+#include <dtss/classify.h>
+#include <dtss/node.h>
+#include <dtss/tls.h>
+
+/*
+ * The functions of libdtss that <dtss.hpp> calls. They are not part of the API; use the C++ classes, which dtss_cpp(7)
+ * describes. They are part of the ABI, because the header compiles the calls into programs. So a function keeps its meaning,
+ * and a struct with a size field grows only at its end.
+ *
+ * Any thread may call any function. A function with a struct dtss_cpp_call returns 0, or a negative error that it describes in
+ * that struct. No callback may let an exception escape.
+ */
+
+/* A node with a background thread and worker threads. In a forked child, the first call opens a connection for that child. */
+struct dtss_cpp_node;
+
+/* A task requires this tag if its payload has references to the results of other tasks; see dtss_results(7). */
+#define DTSS_CPP_INPUTS_TAG "dtss:inputs"
+#define DTSS_CPP_ERROR_MAX 1024
+
+/* The callbacks and the error of one call. Each callback gets ctx, and may be NULL. */
+struct dtss_cpp_call {
+	size_t size;
+	void *ctx;
+	/* Receives a successful response, in any thread and with the node's lock. It may only read from node. */
+	void (*on_answer)(void *ctx, const struct dtss_answer *answer, struct dtss_node *node);
+	/* The next three run in the calling thread, without a lock. */
+	void (*on_warning)(void *ctx, const struct dtss_warning *warning);
+	void (*on_value)(void *ctx, const char *value, size_t len);
+	/* Does the work of a step. Returns 1 and a value that stays valid until the call returns, or 0 if it has failed. */
+	int (*run_step)(void *ctx, const char **ret_value, size_t *ret_len);
+	/* The library sets the rest after an error. */
+	uint64_t conflict; /* the task that has the idempotency key, or 0 */
+	uint64_t reason;   /* enum dtss_reason */
+	char message[DTSS_CPP_ERROR_MAX];
+};
+
+/* The node borrows the strings of options and files, and their arrays, until dtss_cpp_close() returns 0. */
+struct dtss_cpp_config {
+	size_t size;
+	const char *location;
+	const struct dtss_app_options *options; /* without shared, stack_bytes and failure_user */
+	const struct dtss_tls_config *files;
+	uint64_t stop_wait_ms;
+	/* Each of the rest is NULL unless the program links the library that has this function. */
+	int (*tls_open)(struct dtss_wire **ret_wire, const char *path, const char *token,
+			const struct dtss_tls_config *cfg, const struct dtss_mem *mem);
+	int (*app_connect)(struct dtss_wire **ret_wire, const char *location, const struct dtss_app_options *options);
+	const char *(*app_error)(void);
+	uint32_t (*app_reason)(void);
+};
+
+/* An attempt whose handler is about to run. It belongs to the library, and is valid until dtss_cpp_finish(). */
+struct dtss_cpp_attempt {
+	size_t size;
+	uint64_t task;
+	uint64_t fence;
+	uint64_t number;
+	const struct dtss_task_spec *spec;
+	const char *token;   /* "" if no tokens are in use */
+	const char *payload; /* with the results of other tasks in place of the references */
+	size_t payload_len;
+	const char *const *inputs; /* those results, in the order of the payload */
+	const size_t *input_lens;
+	size_t input_count;
+};
+
+/* Worker threads to start. Each callback gets the context of one thread. */
+struct dtss_cpp_workers {
+	size_t size;
+	void *const *contexts; /* one for each thread */
+	size_t count;
+	/* Runs the handler, and then calls dtss_cpp_finish(). */
+	void (*run)(void *ctx, struct dtss_cpp_attempt *attempt);
+	/* Returns 1 if there is a handler for this name. Any thread may call it. NULL: one function gets all tasks. */
+	int (*has_handler)(void *ctx, const char *name);
+	/* Frees the context, when its thread exits or could not be started. */
+	void (*release)(void *ctx);
+	uint64_t may_decline; /* 1: without has_handler, it is unknown which tasks the function accepts */
+};
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+/* ---- nodes ---- */
+
+/* Takes ownership of the store and the transport in the options, even if it fails. */
+DTSS_API int dtss_cpp_open(struct dtss_cpp_node **ret_node, const struct dtss_cpp_config *config,
+			   struct dtss_cpp_call *call);
+/*
+ * Stops the node, waits for its handlers, and frees it. Returns DTSS_E_BUSY if threads may still use the node and all that it
+ * has borrowed: in one of its handlers, which may be calling exit(), and in a forked child.
+ */
+DTSS_API int dtss_cpp_close(struct dtss_cpp_node *node);
+/* Sends any request of dtss_node_request(3), and waits for the response. */
+DTSS_API int dtss_cpp_ask(struct dtss_cpp_node *node, const struct dtss_request *request, struct dtss_cpp_call *call);
+
+/* ---- tasks ---- */
+
+/* Submits a task, on behalf of the calling handler. If there are inputs, the payload must refer to exactly these sorted IDs. */
+DTSS_API int dtss_cpp_submit(struct dtss_cpp_node *node, const struct dtss_task_spec *spec, const uint64_t *inputs,
+			     size_t input_count, int detach, struct dtss_cpp_call *call);
+/* Returns 1 and the W3C trace context that a task inherits from the calling thread, or 0. The state may be "". */
+DTSS_API int dtss_cpp_trace_context(const char **ret_parent, const char **ret_state);
+
+/*
+ * In the next five functions, a task that did not succeed stands for its newest retry. on_answer gets the response to each
+ * request about those tasks, and the last one counts.
+ */
+DTSS_API int dtss_cpp_read(struct dtss_cpp_node *node, uint64_t task, struct dtss_cpp_call *call);
+/* Waits until the task has ended. DTSS_E_CLOSED: the node was stopped. DTSS_E_STATE: the wait would deadlock. */
+DTSS_API int dtss_cpp_wait(struct dtss_cpp_node *node, uint64_t task, struct dtss_cpp_call *call);
+/* Waits likewise, and passes the result to on_value. DTSS_E_STATE also means that the task did not succeed. */
+DTSS_API int dtss_cpp_result(struct dtss_cpp_node *node, uint64_t task, struct dtss_cpp_call *call);
+DTSS_API int dtss_cpp_cancel(struct dtss_cpp_node *node, uint64_t task, struct dtss_cpp_call *call);
+DTSS_API int dtss_cpp_retry(struct dtss_cpp_node *node, uint64_t task, struct dtss_cpp_call *call);
+
+/* ---- workers ---- */
+
+/* Starts more threads, also after a stop. Takes ownership of the contexts. dtss_cpp_join() repeats an error. */
+DTSS_API int dtss_cpp_work(struct dtss_cpp_node *node, const struct dtss_cpp_workers *workers,
+			   struct dtss_cpp_call *call);
+/* Starts no further attempt, and ends the waits for tasks that the node is not running. */
+DTSS_API void dtss_cpp_stop(struct dtss_cpp_node *node);
+/* Waits for a stop, the handlers and their outcomes. Returns the error that has stopped the worker, if there is one. */
+DTSS_API int dtss_cpp_join(struct dtss_cpp_node *node, struct dtss_cpp_call *call);
+
+/* ---- attempts ---- */
+
+/* Returns 1 if the handler should return, and otherwise 0. */
+DTSS_API int dtss_cpp_stopping(struct dtss_cpp_attempt *attempt);
+/* Reports progress without waiting. A long message is cut off. */
+DTSS_API int dtss_cpp_progress(struct dtss_cpp_attempt *attempt, uint64_t done, uint64_t total, const char *message,
+			       struct dtss_cpp_call *call);
+/* Adds a warning to the outcome. Returns 0 or an error, as dtss_job_warn() does. */
+DTSS_API int dtss_cpp_warn(struct dtss_cpp_attempt *attempt, uint32_t reason, const char *detail);
+/* Passes the result of each dependency to on_value, in the order of the specification. */
+DTSS_API int dtss_cpp_dependency_results(struct dtss_cpp_attempt *attempt, struct dtss_cpp_call *call);
+/*
+ * Passes the value of a completed step to on_value, or else calls run_step and records its value. If run_step fails, the result
+ * is DTSS_E_FAILED, and the name may be used again. The name is relative to the step that the calling thread is running.
+ */
+DTSS_API int dtss_cpp_step(struct dtss_cpp_attempt *attempt, const char *name, struct dtss_cpp_call *call);
+/*
+ * Ends the attempt, and stores its outcome in the background. facts has the handler's decision, and is_interrupted if the
+ * handler has failed with DTSS_E_CLOSED; the library adds what it has observed. result may be NULL. In a child that the handler
+ * has forked, this function exits the process.
+ */
+DTSS_API void dtss_cpp_finish(struct dtss_cpp_attempt *attempt, const struct dtss_attempt_facts *facts,
+			      const char *result, size_t result_len);
+
+#ifdef __cplusplus
+}
+#endif
+#endif

@@ -1,0 +1,84 @@
+/* SPDX-License-Identifier: MIT */
+#include "runtime/job.h"
+#include <poll.h>
+#include <stdio.h>
+#include <string.h>
+#include "base/units.h"
+
+/* What a worker observes while a handler runs, and the outcome that follows from it. */
+
+#define JOB_STALL_MS 1000  /* A request for steps or inputs that takes this long has waited for an outage. */
+#define JOB_REPORT_MS 1000 /* between two tries to report an outcome without memory */
+
+void hub_job_init(struct hub_job *job, struct hub *hub, struct hub_work *work)
+{
+	*job = (struct hub_job){ .hub = hub, .work = work };
+	pthread_mutex_init(&job->lock, NULL);
+}
+
+void hub_job_clear(struct hub_job *job)
+{
+	pthread_mutex_destroy(&job->lock);
+	for (struct hub_work *step = job->steps, *next; step != NULL; step = next) {
+		next = step->next;
+		hub_free(step);
+	}
+	hub_free(job->work);
+}
+
+int hub_job_note(struct hub_job *job, int error)
+{
+	if (dtss_error_is_outage(error))
+		job->saw_outage = 1;
+	return error;
+}
+
+/* Returns the time from which the requests count as stalled. After the timeout, a delay excuses nothing. */
+uint64_t hub_job_stall_begin(const struct hub_job *job)
+{
+	if (job->work->timeout_ms == 0 || hub_must_stop(job->hub, job->work->fence) != 0)
+		return DTSS_NEVER;
+	return dtss_now().mono_ns + JOB_STALL_MS * NS_PER_MS;
+}
+
+void hub_job_stall_end(struct hub_job *job, uint64_t begun)
+{
+	if (dtss_now().mono_ns >= begun)
+		job->stalled = 1;
+}
+
+static int job_is_plain_success(const struct dtss_attempt_facts *facts)
+{
+	return facts->cause == DTSS_CAUSE_EXIT && facts->exit_code == 0 && !facts->has_stalled &&
+	       !facts->is_interrupted && !facts->is_declined;
+}
+
+/* Without memory for a report, the attempt would keep its lease for ever, so this function keeps trying. */
+void hub_job_report(struct hub_job *job, struct dtss_attempt_facts facts, const void *result, size_t result_len)
+{
+	const struct hub_work *work = job->work;
+	char declined[DTSS_DETAIL_LEN_MAX + 1];
+	size_t stderr_len = 0;
+	struct dtss_typed_outcome outcome = { .size = sizeof outcome };
+	int has_succeeded, rc;
+
+	if (facts.is_declined) {
+		(void)snprintf(declined, sizeof declined, "no handler for task name \"%.200s\"", work->name);
+		facts.message = declined;
+	}
+	if (facts.message != NULL && strlen(facts.message) > DTSS_DETAIL_LEN_MAX)
+		stderr_len = strlen(facts.message);
+	facts.outage = job->saw_outage ? DTSS_CIRCUMSTANCE_TRANSIENT : 0;
+	facts.has_stalled = job->stalled && hub_must_stop(job->hub, work->fence) == 2;
+	has_succeeded = job_is_plain_success(&facts) || hub_classify(job->hub, work->fence, &facts, &outcome) == 1;
+	for (;;) {
+		if (has_succeeded)
+			rc = hub_finish(job->hub, work->task, work->fence, result, result_len);
+		else
+			rc = hub_fail(job->hub, work->task, work->fence, &outcome,
+				      stderr_len > 0 ? facts.message : NULL, stderr_len);
+		if (rc != DTSS_E_NOMEM)
+			return;
+		(void)poll(NULL, 0, JOB_REPORT_MS);
+	}
+}
