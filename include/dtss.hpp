@@ -15,6 +15,7 @@
  * Threads    Any thread may call a node. Its background thread renews the leases of the running handlers.
  * Ownership  The caller owns everything that is returned.
  */
+/* Programs may rely on these includes, also on those that this header does not need. */
 #include <algorithm>
 #include <atomic>
 #include <chrono>
@@ -665,7 +666,7 @@ inline attempt *&current_attempt()
 }
 
 /* True if the program calls attempt::decline() anywhere. Otherwise, a single handler function accepts every task. */
-inline std::atomic<bool> &program_declines()
+inline std::atomic<bool> &program_declines() noexcept
 {
 	static std::atomic<bool> declines{ false };
 
@@ -1506,6 +1507,7 @@ class node
 #endif
 
       private:
+	friend class events;
 	friend node open(const char *path, const options &o, problem &why);
 
 	/* Calls function(the library's node, arguments..., &c), and sets why. */
@@ -1611,144 +1613,108 @@ struct event {
 	std::string result; /* of a watched task that has succeeded */
 };
 
+namespace detail
+{
+
+/* Collects what the library's thread reads about one task after another, and makes events of it. */
+class event_maker : public call
+{
+      public:
+	event_maker()
+	{
+		answers_to(take_task_);
+		values_to(take_result_);
+	}
+
+	/* The callbacks of struct dtss_cpp_event_maker. */
+	static void *make(void *ctx, std::uint32_t type, std::uint64_t task, int error, int has_task) noexcept
+	{
+		event_maker &maker = static_cast<event_maker &>(*static_cast<call *>(ctx));
+		/* NOLINTNEXTLINE(bugprone-unhandled-exception-at-new): no caller could catch it, so the program ends. */
+		std::unique_ptr<event> e(new event());
+
+		e->type = static_cast<dtss_app_event_type>(type);
+		e->id = task;
+		maker.check(error, e->why);
+		if (has_task)
+			e->info = maker.task_;
+		e->result.swap(maker.result_);
+		return e.release();
+	}
+	static void release(void *unread) noexcept
+	{
+		delete static_cast<event *>(unread);
+	}
+
+      private:
+	task_info task_;
+	std::string result_;
+	const std::function<void(const dtss_answer &, dtss_node *)> take_task_ = [this](const dtss_answer &answer,
+											dtss_node *from) {
+		if (answer.type == DTSS_REQUEST_GET)
+			task_ = info_of(*answer.u.task, from, 0);
+	};
+	const std::function<void(std::string)> take_result_ = [this](std::string value) { result_ = std::move(value); };
+};
+
+} /* namespace detail */
+
 /* Non-blocking calls for an event loop. The node must outlive this object, whose destructor completes its cancellations. */
 class events
 {
       public:
 	explicit events(node &jobs) : jobs_(jobs)
 	{
-		sigset_t all, before;
+		const dtss_cpp_event_maker maker = { sizeof maker, &maker_, detail::event_maker::make,
+						     detail::event_maker::release };
 
-		if (pipe(pipe_) < 0)
-			return;
-		for (int end : pipe_) {
-			(void)fcntl(end, F_SETFD, FD_CLOEXEC);
-			(void)fcntl(end, F_SETFL, O_NONBLOCK);
-		}
-		sigfillset(&all);
-		(void)pthread_sigmask(SIG_SETMASK, &all, &before);
-		thread_ = std::thread(&events::run, this);
-		(void)pthread_sigmask(SIG_SETMASK, &before, nullptr);
+		fd_ = std::max(dtss_cpp_events_open(&own_, &maker), -1);
 	}
 	~events()
 	{
-		std::unique_lock<std::mutex> lock(mutex_);
-
-		closing_ = true;
-		lock.unlock();
-		if (!thread_.joinable())
-			return;
-		wake_.notify_one();
-		thread_.join();
-		for (int end : pipe_)
-			(void)close(end);
+		if (own_ != nullptr)
+			dtss_cpp_events_close(own_);
 	}
+	events(const events &) = delete;
+	events &operator=(const events &) = delete;
 
 	/* It is readable while next() has an event. It is -1 if the process has no descriptor left; every call fails then. */
 	int fd() const
 	{
-		return pipe_[0];
+		return fd_;
 	}
 	/* Both return false if DTSS_APP_PENDING_MAX calls are pending. Otherwise exactly one last event follows. */
 	bool cancel(std::uint64_t id)
 	{
-		return begin(cancels_, DTSS_APP_CANCELLED, id);
+		return begin(DTSS_APP_CANCELLED, id);
 	}
 	bool watch(std::uint64_t id)
 	{
-		return begin(due_, DTSS_APP_PROGRESS, id);
+		return begin(DTSS_APP_PROGRESS, id);
 	}
 	/* Returns true and the oldest unread event, or false if there is none. */
 	bool next(event &e)
 	{
-		std::lock_guard<std::mutex> lock(mutex_);
-		char byte;
+		const std::unique_ptr<event> oldest(own_ != nullptr ? static_cast<event *>(dtss_cpp_events_next(own_)) :
+								      nullptr);
 
-		if (unread_.empty())
-			return false;
-		e = std::move(unread_.front());
-		unread_.pop_front();
-		if (e.type ==
-		    DTSS_APP_PROGRESS) /* A watch rests while its report is unread, so reports cannot pile up. */
-			resting_.push_back(e);
-		else
-			pending_--;
-		if (unread_.empty())
-			(void)!read(pipe_[0], &byte, 1);
-		return true;
+		if (oldest)
+			e = std::move(*oldest);
+		return oldest != nullptr;
 	}
 
       private:
-	bool begin(std::deque<event> &list, dtss_app_event_type type, std::uint64_t id)
+	bool begin(dtss_app_event_type type, std::uint64_t id)
 	{
-		std::lock_guard<std::mutex> lock(mutex_);
+		dtss_cpp_node *handle = jobs_.state_ != nullptr ? jobs_.state_->handle : nullptr;
 
-		if (pipe_[0] < 0 || pending_ == DTSS_APP_PENDING_MAX)
-			return false;
-		list.push_back(event{ type, id, problem(), task_info(), std::string() });
-		pause_ms_ = static_cast<int>(std::min<std::size_t>(++pending_, 250)); /* Most tasks are brief. */
-		wake_.notify_one();
-		return true;
-	}
-
-	/* Reads a watched task, and returns whether that has made an event. A watch lasts through an outage. */
-	bool look(event &e)
-	{
-		const task_info last = e.info;
-
-		e.info = jobs_.info(e.id, e.why);
-		if (!e.why && !dtss_task_state_terminal(e.info.state))
-			return e.info.has_progress && (e.info.done != last.done || e.info.total != last.total ||
-						       e.info.message != last.message);
-		if (!e.why)
-			e.result = jobs_.result(e.info.id, e.why);
-		if (e.why.code != DTSS_E_NOT_LEADER && e.why.code != DTSS_E_UNKNOWN)
-			e.type = DTSS_APP_FINISHED;
-		return e.type == DTSS_APP_FINISHED;
-	}
-
-	void run()
-	{
-		std::unique_lock<std::mutex> lock(mutex_);
-		auto round_at = std::chrono::steady_clock::now(); /* when the last round of reads began */
-
-		while (!closing_ || !cancels_.empty()) {
-			std::deque<event> &list = cancels_.empty() ? due_ : cancels_;
-
-			if (list.empty()) {
-				if (wake_.wait_until(lock, round_at + std::chrono::milliseconds(pause_ms_)) ==
-				    std::cv_status::no_timeout)
-					continue;
-				round_at = std::chrono::steady_clock::now();
-				pause_ms_ = std::min(2 * pause_ms_, 250);
-				for (; due_.size() < 200 && !resting_.empty(); resting_.pop_front())
-					due_.push_back(std::move(resting_.front()));
-				continue;
-			}
-			event e = std::move(list.front());
-
-			list.pop_front();
-			lock.unlock();
-			if (e.type == DTSS_APP_CANCELLED)
-				jobs_.cancel(e.id, e.why);
-			const bool is_ready = e.type == DTSS_APP_CANCELLED || look(e);
-
-			lock.lock();
-			if (is_ready && unread_.empty())
-				(void)!write(pipe_[1], "", 1);
-			(is_ready ? unread_ : resting_).push_back(std::move(e));
-		}
+		return own_ != nullptr && dtss_cpp_events_begin(own_, handle, type, id) == 0;
 	}
 
 	node &jobs_;
-	int pipe_[2] = { -1, -1 };
-	std::thread thread_;
-	std::mutex mutex_; /* protects the rest */
-	std::condition_variable wake_;
-	std::deque<event> cancels_, due_, resting_, unread_;
-	std::size_t pending_ = 0;
-	int pause_ms_ = 250;
-	bool closing_ = false;
+	detail::event_maker maker_;
+	dtss_cpp_events *own_ = nullptr;
+	int fd_ = -1;
 };
 
 /* path: a file that programs share, "dtss://HOST:PORT", a cluster as in "dtss://a:8080,b:8080", or ":memory:", for this

@@ -84,6 +84,21 @@ struct dtss_cpp_workers {
 	uint64_t may_decline; /* 1: without has_handler, it is unknown which tasks the function accepts */
 };
 
+/* The non-blocking calls of an event loop, and the thread that makes them. */
+struct dtss_cpp_events;
+
+/* Turns what that thread has read into the program's events. */
+struct dtss_cpp_event_maker {
+	size_t size;
+	struct dtss_cpp_call *call; /* The thread uses it for all its calls, until dtss_cpp_events_close(). */
+	/*
+	 * Returns a new event of an enum dtss_app_event_type, and never NULL. It gets the ctx of call, and error is the result of
+	 * that call. has_task is 1 if the last task that on_answer has received belongs to the event.
+	 */
+	void *(*make)(void *ctx, uint32_t type, uint64_t task, int error, int has_task);
+	void (*release)(void *event); /* frees one that was never read */
+};
+
 #ifdef __cplusplus
 extern "C" {
 #endif
@@ -154,6 +169,21 @@ DTSS_API int dtss_cpp_step(struct dtss_cpp_attempt *attempt, const char *name, s
  */
 DTSS_API void dtss_cpp_finish(struct dtss_cpp_attempt *attempt, const struct dtss_attempt_facts *facts,
 			      const char *result, size_t result_len);
+
+/* ---- event loops: only dtss_cpp_events_close() blocks ---- */
+
+/* Returns a descriptor that is readable while there is an unread event, or an error. */
+DTSS_API int dtss_cpp_events_open(struct dtss_cpp_events **ret_events, const struct dtss_cpp_event_maker *maker);
+/* Completes the cancellations, and frees everything else. */
+DTSS_API void dtss_cpp_events_close(struct dtss_cpp_events *events);
+/*
+ * Cancels the task if type is DTSS_APP_CANCELLED, and watches it if type is DTSS_APP_PROGRESS. After a 0, exactly one last event
+ * follows, which has DTSS_E_CLOSED if node is NULL. DTSS_E_FULL: DTSS_APP_PENDING_MAX calls are pending.
+ */
+DTSS_API int dtss_cpp_events_begin(struct dtss_cpp_events *events, struct dtss_cpp_node *node, uint32_t type,
+				   uint64_t task);
+/* Returns the oldest unread event, which the caller then owns, or NULL. */
+DTSS_API void *dtss_cpp_events_next(struct dtss_cpp_events *events);
 
 #ifdef __cplusplus
 }

@@ -251,6 +251,14 @@ void hub_unpipe(int fds[2])
 	fds[0] = fds[1] = -1;
 }
 
+void hub_clock_init(pthread_condattr_t *ret_clock)
+{
+	pthread_condattr_init(ret_clock);
+#ifndef __APPLE__
+	pthread_condattr_setclock(ret_clock, HUB_CLOCK);
+#endif
+}
+
 struct timespec hub_until(int ms)
 {
 	struct timespec until;
@@ -336,10 +344,7 @@ static struct hub *hub_new(void)
 	h->wake[0] = h->wake[1] = h->tell[0] = h->tell[1] = -1;
 	h->work_last = &h->work;
 	h->ends_last = &h->ends;
-	pthread_condattr_init(&h->clock);
-#ifndef __APPLE__
-	pthread_condattr_setclock(&h->clock, HUB_CLOCK);
-#endif
+	hub_clock_init(&h->clock);
 	pthread_mutex_init(&h->lock, NULL);
 	pthread_mutex_init(&h->handler_waits.lock, NULL);
 	pthread_cond_init(&h->came, &h->clock);

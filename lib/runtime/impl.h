@@ -222,6 +222,7 @@ void hub_waiter_add(struct hub *hub, struct hub_waiter *waiter);    /* with the 
 void hub_waiter_remove(struct hub *hub, struct hub_waiter *waiter); /* with the lock */
 void hub_waiters_wake(struct hub *hub);
 void hub_waiters_drop(struct hub *hub);
+void hub_clock_init(pthread_condattr_t *ret_clock); /* for a condition whose deadlines come from hub_until() */
 struct timespec hub_until(int ms);
 int hub_pipe(int fds[2]); /* DTSS_E_IO */
 void hub_unpipe(int fds[2]);

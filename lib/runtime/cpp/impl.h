@@ -137,6 +137,8 @@ int cpp_get(struct dtss_cpp_node *node, uint64_t id, struct cpp_task *ret_task, 
 int cpp_latest(struct dtss_cpp_node *node, uint64_t id, struct cpp_task *ret_task, struct dtss_cpp_call *call);
 /* Passes the result of a task that has succeeded to on_value, without the names of time zones. */
 int cpp_read_result(struct dtss_cpp_node *node, uint64_t id, struct dtss_cpp_call *call);
+/* The same for any task that has ended. It fails with DTSS_E_STATE unless the task has succeeded. */
+int cpp_result_of(struct dtss_cpp_node *node, const struct cpp_task *end, struct dtss_cpp_call *call);
 
 /* ---- wait.c ---- */
 

@@ -194,6 +194,13 @@ int cpp_read_result(struct dtss_cpp_node *node, uint64_t id, struct dtss_cpp_cal
 	return rc;
 }
 
+int cpp_result_of(struct dtss_cpp_node *node, const struct cpp_task *end, struct dtss_cpp_call *call)
+{
+	if (end->task.state != DTSS_TASK_SUCCEEDED)
+		return cpp_fail_unsuccessful(node, end, call);
+	return cpp_read_result(node, end->task.id, call);
+}
+
 /* ---- changing ---- */
 
 static int cpp_send_about(struct dtss_cpp_node *node, uint32_t type, uint64_t task, struct dtss_cpp_call *call)

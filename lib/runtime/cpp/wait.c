@@ -169,7 +169,5 @@ int dtss_cpp_result(struct dtss_cpp_node *node, uint64_t task, struct dtss_cpp_c
 	if (rc < 0)
 		return rc;
 	rc = cpp_wait_for(node, task, &end, call);
-	if (rc == 0 && end.task.state != DTSS_TASK_SUCCEEDED)
-		rc = cpp_fail_unsuccessful(node, &end, call);
-	return cpp_leave(node, rc < 0 ? rc : cpp_read_result(node, end.task.id, call));
+	return cpp_leave(node, rc < 0 ? rc : cpp_result_of(node, &end, call));
 }
