@@ -51,10 +51,10 @@
 #:
 #: Test
 #: make deps check SUITES=NAME  install for a suite of tests/suites.txt, and run it; see tests/README.md
-#: make check SUITES=all  run all suites that are written in C; JOBS=N sets the number of processes (default: three per
+#: make check SUITES=all  run all C suites and all stories; JOBS=N sets the number of processes (default: three per
 #:                    CPU, at most 8)
 #: make record-commands RELEASE=DIR  record the output of the release that was built in DIR, for the suite commands
-#: make asan          run all C suites, or those in SUITES, under AddressSanitizer and UBSan
+#: make asan          run those suites, or the ones in SUITES, under AddressSanitizer and UBSan
 #: make lint-all      like lint, but run clang-tidy with a deeper analysis, and on unchanged files too
 #: make chaos         kill, suspend and partition real processes for two minutes; takes SECONDS=N and SEED=N
 #: make fuzz T=60     run each libFuzzer target for T seconds; TARGET="record batch" selects targets

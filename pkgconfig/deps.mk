@@ -9,6 +9,7 @@ PACKAGES_build += libgnutls28-dev libjs-chart.js libjs-ansi-up libnghttp2-dev li
 	protobuf-compiler libprotobuf-dev libarchive-dev libexpat1-dev zlib1g-dev tzdata
 PACKAGES_deps += g++ libcurl3-gnutls check mandoc lowdown dpkg-dev iproute2 procps curl spin git sqlite3 libuv1-dev \
 	python3 python3-venv python3-pytest python3-flask gunicorn python3-psycopg python3-sqlalchemy python3-gevent python3-pydantic \
+	python3-pytest-xdist python3-pytest-forked \
 	python3-django python3-hypothesis python3-grpcio python3-grpc-tools python3-protobuf python3-hpack $(if $(shell command -v go),,golang-go)
 PACKAGES_deps-proof := clang-format-14 clang-14 libclang-rt-14-dev gcc-12-multilib libc6-dev-i386 gcc-s390x-linux-gnu \
 	libc6-dev-s390x-cross qemu-user gcc-mingw-w64-x86-64 cmake meson lintian debootstrap faketime flake8 mypy golang-go \

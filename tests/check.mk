@@ -1,18 +1,20 @@
 # SPDX-License-Identifier: MIT
-# The suites that are written in C. A file NAME.c in one of c_folders defines suite_KIND_NAME(), where KIND is the last part
-# of that folder's name.
+# The suites of one file each. A file NAME.c in one of c_folders defines suite_KIND_NAME(), where KIND is the last part of that
+# folder's name. A story may also be a file test_NAME.py, which pytest runs.
 
 include tests/support/sets/table.mk
 .PHONY: check-needs without-go proof planted
 
 flat_folders := backends/conform faults/torture faults/sim compat/release
 c_folders := unit system/story $(flat_folders)
-all_suites := $(call under,tests/unit tests/system/story,*.c) $(sort $(wildcard $(flat_folders:%=tests/%/*.c)))
+c_suites := $(call under,tests/unit tests/system/story,*.c) $(sort $(wildcard $(flat_folders:%=tests/%/*.c)))
+all_suites := $(c_suites) $(filter-out %/sql/test_tx.py,$(call under,tests/system/story,test_*.py))
 # An entry of SUITES is a directory (unit/core), a file without .c (unit/base/map), a kind and a name (unit/map), or "all".
 # The folder above a kind may be omitted: story/cli is system/story/cli.
 suite_kind = $(word $(if $(filter tests/unit/%,$(1)),2,3),$(subst /, ,$(1)))
 above_kind = tests/$(dir $(filter %/$(firstword $(subst /, ,$(1))),$(c_folders)))
-suite_patterns = $(if $(filter all,$(1)),%,$(addprefix $(above_kind),$(1).c $(1)/% $(dir $(1))%/$(notdir $(1)).c))
+suite_paths = $(1) $(1)/% $(foreach f,$(notdir $(1)).c test_$(notdir $(1)).py,$(dir $(1))$(f) $(dir $(1))%/$(f))
+suite_patterns = $(if $(filter all,$(1)),%,$(addprefix $(above_kind),$(suite_paths)))
 suites_of = $(or $(filter $(call suite_patterns,$(1)),$(all_suites)),$(error unknown suite "$(1)" in SUITES; see $(table) and the directories in tests/))
 suite_files = $(sort $(foreach s,$(1),$(call suites_of,$(s))))
 names_of = $(patsubst sim_sim_%,sim_%,$(subst -,_,$(foreach s,$(1),$(call suite_kind,$(s))_$(basename $(notdir $(s))))))
@@ -44,7 +46,7 @@ replace_if_changed = @cmp -s $@.$(new) $@ && rm $@.$(new) || mv $@.$(new) $@
 # Optimization triples the compile time of a suite, whose code mostly runs once. The torture suites and the support code have
 # hot loops, so they stay optimized. Without its range analysis, gcc warns of truncation that cannot happen.
 SUITE_CFLAGS := -O0 -U_FORTIFY_SOURCE $(call taken,-Wno-format-truncation -Wno-format-overflow)
-$(call objects,$(filter-out tests/faults/torture/%,$(all_suites))): suite_cflags := $(SUITE_CFLAGS)
+$(call objects,$(filter-out tests/faults/torture/%,$(c_suites))): suite_cflags := $(SUITE_CFLAGS)
 compile_test = $(quiet)$(CC) $(C11) $(fuzz_name) $(CFLAGS) $(HARDEN) $(suite_cflags) -fPIE -Iinclude -Ilib -Itests -Iexamples \
 	$(examples_cflags) $(call package_cflags,check) $(depend) -c $< -o $@
 $(BUILD)/tests/%.o: tests/%.c | check-needs
@@ -52,7 +54,7 @@ $(BUILD)/tests/%.o: tests/%.c | check-needs
 	$(call say,CC $<)
 	$(compile_test)
 
-$(BUILD)/support.a: $(call objects,$(filter-out %/probe.c %/supervise.c,$(call under,tests/support tests/faults/torture/rows,*.c)))
+$(BUILD)/support.a: $(call objects,$(filter-out %/probe.c tests/support/runner/%,$(call under,tests/support tests/faults/torture/rows,*.c)))
 
 # probe is the task that tests give to agents. It reports its environment, which a sanitizer would change.
 $(BUILD)/probe $(BUILD)/tests/support/probe.o: HARDEN :=
@@ -62,6 +64,9 @@ $(BUILD)/probe: $(BUILD)/tests/support/probe.o
 
 $(BUILD)/supervise: $(BUILD)/tests/support/runner/supervise.o
 	$(call link,-pie $<)
+
+$(BUILD)/certificates: $(call objects,tests/support/runner/certificates.c tests/support/certificates.c) $(filter-out %/support.a,$(archives))
+	$(call link,-pie $(call test_inputs,$(check_needs)))
 
 # The amalgamation is slow to compile, so story/amalgamation and lint-amalgamation share these objects. The latter reads the logs.
 # Inlining across source files finds warnings that the ordinary build cannot. -Wmisleading-indentation would take half a minute,
@@ -83,8 +88,10 @@ link_always := %/support.a %/libdtss.a %/libdtss-app.a %/libdtss-replicated.a $(
 link_programs := $(filter-out %-sim.a,$(archives))
 link_simulator := %-sim.a
 
-.PHONY: check-programs for-programs for-simulator for-slurm for-strained for-stage for-amalgamation for-python for-wrappers
-check-programs: all for-programs for-strained for-stage for-amalgamation for-python for-wrappers
+.PHONY: check-programs for-programs for-simulator for-slurm for-strained for-stage for-amalgamation for-python for-wrappers \
+	for-certificates
+check-programs: all for-programs for-strained for-stage for-amalgamation for-python for-wrappers for-certificates
+for-certificates: $(BUILD)/certificates
 for-programs: $(addprefix $(BUILD)/,$(filter-out dtss-sim,$(built)) probe) python-launcher
 for-simulator: $(BUILD)/dtss-sim
 for-slurm: slurm
@@ -102,17 +109,18 @@ echo '{ NULL, NULL } };'; } >$@.$(new)
 $(replace_if_changed)
 endef
 
-# runner_rules SUFFIX,FILES,WORDS: $(BUILD)/checkSUFFIX runs the suites in FILES. runnerSUFFIX also builds what they need.
+# runner_rules SUFFIX,FILES,WORDS: $(BUILD)/checkSUFFIX runs the C suites in FILES. runnerSUFFIX also builds what all need.
 wrap_check := -Wl,--wrap=_mark_point,--wrap=_tcase_add_test
 define runner_rules
 .PHONY: runner$(1)
-runner$(1): $(BUILD)/check$(1) $(BUILD)/supervise $(addprefix for-,$(3))
-$(BUILD)/check$(1): $(BUILD)/tests/main.o $(BUILD)/suites$(1).o $(call objects,$(2)) \
+files_of_runner$(1) := $(2)
+runner$(1): $(if $(filter %.c,$(2)),$(BUILD)/check$(1)) $(BUILD)/supervise $(addprefix for-,$(3))
+$(BUILD)/check$(1): $(BUILD)/tests/main.o $(BUILD)/suites$(1).o $(call objects,$(filter %.c,$(2))) \
 		$(filter $(link_always) $(foreach w,$(3),$(link_$(w))),$(archives))
 	$$(call link,-pie $$(wrap_check) $$(runner_exports) $$(call test_inputs,$$(check_needs)))
 $(BUILD)/suites$(1).o: $(BUILD)/suites$(1).c
 	$$(compile_test)
-$(BUILD)/suites$(1).c: names = $$(call names_of,$(2))
+$(BUILD)/suites$(1).c: names = $$(call names_of,$(filter %.c,$(2)))
 $(BUILD)/suites$(1).c: FORCE
 	$$(list_suites)
 endef
@@ -121,7 +129,7 @@ $(eval $(call runner_rules,,$(suites),$(if $(c_selection),$(call suite_needs,$(s
 # Tests start Python thousands of times. They bypass a version manager's launcher, and find the package compiled. If only the
 # system's interpreter has the packages of make deps, all tests use it, instead of trying both.
 test_python = $(shell for p in python3 /usr/bin/python3; do \
-	$$p -c 'import importlib.util, sys; assert importlib.util.find_spec("pytest"); print(sys.executable)' 2>/dev/null && exit; done; \
+	$$p -c 'import importlib.util, sys; assert importlib.util.find_spec("xdist"); print(sys.executable)' 2>/dev/null && exit; done; \
 	python3 -c 'import sys; print(sys.executable)')
 .PHONY: python-launcher
 python-launcher:
@@ -141,7 +149,8 @@ test_environment := export MALLOC_PERTURB_=165 GLIBC_TUNABLES=glibc.malloc.tcach
 supervise := $(abspath $(BUILD))/supervise
 # runner_of SET and run_suites SET: the target that builds, and the command that runs, the suites in SUITES, or else those in SET.
 runner_of = runner$(if $(SUITES),,-$(1))
-run_suites = $(supervise) $(BUILD)/check$(if $(SUITES),,-$(1))
+run_suites = $(supervise) sh tests/support/runner/run.sh \
+	'$(if $(filter %.c,$(files_of_$(runner_of))),$(runner_of:runner%=$(BUILD)/check%))' $(filter %.py,$(files_of_$(runner_of)))
 
 # These suites run on PostgreSQL by default. check-redis and check-raft repeat them on the other shared stores.
 cluster_suites := $(call suite_files,story/cluster story/tokens_cluster)
@@ -195,12 +204,15 @@ planted: $(BUILD)/dtss-sim $(BUILD)/dtss-sim-strained
 	@[ "$(SAMPLE)$(PLANTED)" = cells ] || BUILD=$(BUILD) CC='$(CC)' MAKE='$(MAKE)' sh tests/faults/planted/run.sh
 	@[ "$(or $(SAMPLE),$(PLANTED),cells)" != cells ] || BUILD=$(BUILD) CC='$(CC)' MAKE='$(MAKE)' sh tests/faults/planted/cells/run.sh
 
-# ---- the Python package's own tests alone; story/python runs them too ------------------------------------------------
+# ---- the Python package's own tests ---------------------------------------------------------------------------------
+
+# They start many interpreters and wait for real leases, so two files run at a time.
+run_package_tests = $(supervise) python3 -B -m pytest -q -p no:cacheprovider --tb=short -o faulthandler_timeout=100 \
+	--numprocesses=2 --dist=loadfile examples/python/tests $(pytest_selection)
 
 .PHONY: check-python
 check-python: for-python for-programs $(BUILD)/supervise
-	@$(test_environment) PYTHONPATH=$$DTSS_PYTHON $(supervise) $(test_python) -B -m pytest -q -p no:cacheprovider --tb=short \
-		examples/python/tests $(pytest_selection)
+	@$(test_environment) PYTHONPATH=$$DTSS_PYTHON $(run_package_tests)
 
 # ---- the OpenTelemetry and Sentry recipes, whose SDKs come from conda-forge -----------------------------------------
 

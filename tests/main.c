@@ -24,8 +24,9 @@
 #define TEST_TIMEOUT_S "60" /* under sanitizers, on a busy machine of two cores */
 /* A test's time limit only detects a hang. Other jobs can leave the tests as little as a third of the machine. */
 #define TEST_TIMEOUT_FACTOR "3"
-#define JOBS_MAX 8     /* more would disturb those that wait for something to happen in time */
-#define JOBS_PER_CPU 3 /* Most suites that run programs spend most of their time waiting. */
+#define JOBS_MAX 8      /* more would disturb those that wait for something to happen in time */
+#define JOBS_PER_CPU 3  /* Most suites that run programs spend most of their time waiting. */
+#define EXIT_NO_MATCH 5 /* as in pytest; see support/runner/run.sh */
 #define MARKS_EXACT 2000
 #define RECALLED_MAX 10  /* failures that are printed again at the end, where a reader of a long log looks */
 #define MESSAGE_MAX 4608 /* Check's limit and a file name, because a traceback has its cause at the end */
@@ -94,23 +95,11 @@ static int wanted(const char *name, char **names, int count)
 }
 
 /* Suites start in the order of these prefixes, the longest suites first, so that all processes finish at about the same time. */
-static const char *const start_order[] = { "story_python",
-					   "unit_app",
-					   "story_dtss_sim",
-					   "story_hello",
-					   "story_clients",
-					   "story_go",
-					   "story_wrappers",
-					   "story_store",
-					   "torture_chaos",
-					   "release_",
-					   "story_",
-					   "conform_",
-					   "sim_",
-					   "torture_",
-					   "unit_postgres",
-					   "unit_agent",
-					   "" };
+static const char *const start_order[] = { "unit_app",      "story_dtss_sim", "story_hello",
+					   "story_go",      "story_wrappers", "story_store",
+					   "torture_chaos", "release_",       "story_",
+					   "conform_",      "sim_",           "torture_",
+					   "unit_postgres", "unit_agent",     "" };
 
 static size_t start_rank(const char *name)
 {
@@ -140,10 +129,8 @@ static const struct suite **choose(char **names, int count, int *ret_count)
 	*ret_count = added;
 	if (named >= count && added > 0)
 		return chosen;
-	if (named >= count && named > 0) {
-		fprintf(stderr, "check: no suite or test has \"%s\" in its name\n", selection.text);
-		exit(2);
-	}
+	if (named >= count && named > 0)
+		exit(EXIT_NO_MATCH);
 	fprintf(stderr, "check: no such suite; there are:\n");
 	for (suite = suites; suite->name; suite++)
 		fprintf(stderr, "  %s\n", suite->name);

@@ -35,7 +35,7 @@ def the_table_has_every_check():
     listed = {row[7] for row in ROWS if "check-" in row[7]}
     unmatched = (targets - {"check-all", "check-needs", "check-programs"}) ^ listed
     assert not unmatched, f"these need both a rule and a row in tests/suites.txt: {unmatched}"
-    in_a_set = {row[0] for row in ROWS if row[2] != "-"} | {"python"}  # The C suite story/python runs those tests.
+    in_a_set = {row[0] for row in ROWS if row[2] != "-"}
     assert all(row[0] in in_a_set or f"{row[0]}-asan" in in_a_set for row in ROWS)
 
 

@@ -4,18 +4,14 @@
 # PostgreSQL. Then the non-blocking calls are timed on a slow disk.
 set -eu
 BUILD=${BUILD:-build} MAKE=${MAKE:-make}
-source=$PWD
-POSTGRES_DIR=$(mktemp -d) work=$(mktemp -d)
+work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-bash examples/demo/postgres.sh watch "$POSTGRES_DIR" $$
-CONNINFO=$(bash examples/demo/postgres.sh start "$POSTGRES_DIR")
-export POSTGRES_DIR CONNINFO
 
-scenario() {
-	(cd "$(mktemp -d "$work/XXXXXX")" && DTSS_BUILD=$b PYTHONPATH=$source/tests/support/python python3 -B "$source/tests/system/app/scenarios.py" "$@")
+scenarios() { # NAME_PART
+	DTSS_BUILD=$b "$BUILD/bin/python3" -B -m pytest -q -s -n 0 -m proof -k "$1" tests/system/story/app_api
 }
 
-$MAKE -s --no-print-directory BUILD="$BUILD" "$BUILD/dtssd"
+$MAKE -s --no-print-directory BUILD="$BUILD" "$BUILD/dtssd" python-launcher
 for sanitizers in address,undefined thread; do
 	name=${sanitizers%,*}
 	b=$BUILD/proof/app-$name
@@ -26,15 +22,11 @@ for sanitizers in address,undefined thread; do
 		exit 1
 	}
 	echo "$name: $(tail -n 1 "$b/check.log")"
-	export SCHEMA="$name"
-	printf '%s: ' "$name"
-	scenario a_file_survives_kills 2000 20
-	printf '%s: ' "$name"
-	scenario a_cluster_survives_its_leader 2100 5
+	scenarios survives_many
 done
 
 $MAKE -s --no-print-directory BUILD="$BUILD" "$BUILD/app-latency" "$BUILD/app-member" "$BUILD/dtssd"
 b=$(cd "$BUILD" && pwd)
-scenario calls_give_up_on_an_unreachable_scheduler
+scenarios calls_give_up_on_an_unreachable_scheduler
 latency=$("$BUILD/app-latency" "$work/latency.db")
 echo "app lost=0 reports=0 $latency"

@@ -7,6 +7,5 @@ log=$BUILD/proof/files.log
 mkdir -p "$BUILD/proof"
 $MAKE -s --no-print-directory BUILD="$BUILD" check-files KILLS="${KILLS:-50}" BOTH=1 FILES_TESTS=-s >"$log" 2>&1 ||
 	{ cat "$log"; echo "files: failed; see $log"; exit 1; }
-DTSS_BUILD=$(cd "$BUILD" && pwd) PYTHONPATH=$PWD/tests/support/python \
-	python3 -B tests/system/story/distance/client_faults.py a_slow_result_arrives || exit 1
+PYTEST_ADDOPTS='-m proof' $MAKE -s --no-print-directory BUILD="$BUILD" check SUITES=story/client_faults >&2 || exit 1
 grep '^files: ' "$log"

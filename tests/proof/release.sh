@@ -4,7 +4,7 @@
 # feature, and its clients with today's scheduler and cells. The suite mixed has the others. It needs the git history.
 set -u
 BUILD=${BUILD:-build} MAKE=${MAKE:-make} CC=${CC:-cc}
-$MAKE -s --no-print-directory BUILD="$BUILD" CC="$CC" all stage python last-release || exit 1
+$MAKE -s --no-print-directory BUILD="$BUILD" CC="$CC" all stage python python-launcher last-release || exit 1
 today=$(cd "$BUILD" && pwd) && dir=$(mktemp -d) || exit 1
 last=$today/last old=$today/last/build checks=0 bad=0
 export PYTHONPATH="$PWD/tests/support/python:$PWD/tests/compat/release" PATH="$PATH:${TOOLS:-$today/tools}"
@@ -31,11 +31,10 @@ recorded_programs() (
 )
 
 # The programs of the last release use a deployment with several cells.
-cells() ( # SCENARIO
-	script=$PWD/tests/system/story/cells/events.py
-	cd "$(mktemp -d "$dir/cells.XXXXXX")" &&
-		DTSS_BUILD=$today DTSS_CLIENTS=$old DTSS_PYTHON=$old/python python3 -B "$script" "$1"
-)
+cells() { # SCENARIO
+	DTSS_BUILD=$today DTSS_CLIENTS=$old DTSS_PYTHON=$old/python "$today/bin/python3" -B -m pytest -q -n 0 \
+		"tests/system/story/cells/test_cell_events.py::$1"
+}
 
 check 'the rollback' python3 -B tests/compat/mixed/rollback.py "$old" "$today"
 for kind in postgres redis raft; do

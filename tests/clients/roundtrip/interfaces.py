@@ -75,7 +75,7 @@ def c_members(header, struct):
     return {name for name in names if not re.fullmatch(r"size|argc|\w+_(count|len)", name)}
 
 
-JOB = "handler", "args", "args_base64", "python"  # No task stores these; story/grpc/jobs.py tests them.
+JOB = "handler", "args", "args_base64", "python"  # No task stores these; story/grpc_jobs tests them.
 
 
 class Interface:

@@ -1,13 +1,13 @@
 # SPDX-License-Identifier: MIT
 # The tests under AddressSanitizer and UBSan.
 
-.PHONY: asan check-asan check-containers-asan check-files-asan asan-programs asan-app
+.PHONY: asan check-asan check-containers-asan check-files-asan check-python-asan asan-programs asan-app
 # Instrumented code takes twice as long to compile with -O1 -g. Reports need only the line numbers of -g1.
 # Instrumentation causes false warnings, so only the ordinary build treats warnings as errors.
 ASAN_CFLAGS ?= -Og -g1
 sanitized_make = $(MAKE) --no-print-directory TOOLS=$(TOOLS) STAGE=$(BUILD)/stage SANITIZE=address,undefined WERROR=
 
-# All C suites. The stage and the Python package are built without sanitizers, because tests link them as users do.
+# All suites of one file. The stage and the Python package are built without sanitizers, because tests link them as users do.
 asan: stage python
 	@+$(sanitized_make) BUILD=$(BUILD)/asan CFLAGS='$(ASAN_CFLAGS)' PACKAGE=$(BUILD)/python check SUITES='$(or $(SUITES),all)'
 
@@ -29,9 +29,14 @@ asan-app: asan-programs
 	@+$(in_asan_build) SUITES=unit/runtime $(asan_build)/check-app
 	@DTSS_BUILD=$(abspath $(asan_build)) sh tests/support/asan/run.sh $(abspath $(asan_build))/check-app
 
+with_sanitizers = DTSS_BUILD=$(abspath $(asan_build)) DTSS_PYTHON=$(abspath $(asan_build))/python CC='$(CC)' \
+	sh tests/support/asan/run.sh
 check-asan: asan-programs $(BUILD)/supervise $(if $(SUITES),$(BUILD)/check,$(BUILD)/check-asan $(if $(TESTS),,asan-app))
-	@$(test_environment) DTSS_BUILD=$(abspath $(asan_build)) DTSS_PYTHON=$(abspath $(asan_build))/python CC='$(CC)' \
-		sh tests/support/asan/run.sh $(call run_suites,asan)
+	@$(test_environment) $(with_sanitizers) $(call run_suites,asan)
+
+# The tests that fork are skipped here, so the suite python runs in every turn too.
+check-python-asan: asan-programs $(BUILD)/supervise
+	@$(test_environment) PYTHONPATH=$(abspath $(asan_build))/python $(with_sanitizers) $(run_package_tests)
 
 check-containers-asan check-files-asan: asan-programs
 	@+$(in_asan_build) $(@:-asan=)

@@ -68,7 +68,7 @@ def report(run: Run, cpu_s: float) -> None:
     verdict, seconds = "FAILED" if run.process.returncode else "passed", time.monotonic() - run.start
     tests = f", {count} tests" if count else ""
     print(f"{run.suite.name}: {verdict} in {seconds:.0f} s, {cpu_s:.0f} s of CPU{tests}")
-    for line in sorted(set(re.findall(r"^skipped.*", text, re.M))):
+    for line in sorted(set(re.findall(r"^(?:skipped|SKIPPED).*", text, re.M))):
         print(f"{run.suite.name}: {line}")
 
 

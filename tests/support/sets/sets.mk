@@ -23,7 +23,7 @@ report_lacks = $(foreach s,$(call lacking,$(2)),\
 refuse_lacking = $(if $(call lacking,$(1)),{ $(call report_lacks,cannot run:,$(1)); } >&2; exit 1,:)
 
 runs_c = $(or $(c_selection),$(if $(SUITES),,quick))
-left_out = $(words $(filter-out $(quick_suites),$(all_suites))) C suites, and these of $(table): $(filter-out rest,$(all_set))
+left_out = $(words $(filter-out $(quick_suites),$(all_suites))) suites of one file, and these of $(table): $(filter-out rest,$(all_set))
 check: $(if $(SUITES),,quick-in-parallel) $(if $(runs_c),$(call runner_of,quick))
 	@$(call refuse_lacking,$(named_suites))
 	@$(if $(runs_c),$(test_environment) $(call run_suites,quick),:)
@@ -33,8 +33,8 @@ check: $(if $(SUITES),,quick-in-parallel) $(if $(runs_c),$(call runner_of,quick)
 
 # ---- make check-all ---------------------------------------------------------------------------------------------------
 
-# The C suites that neither check nor check-asan runs. The sanitizer skips the Python tests that fork, so that suite runs here too.
-rest_suites := $(filter-out $(quick_suites) $(filter-out %/python.c,$(asan_suites)),$(all_suites))
+# The suites of one file that neither check nor check-asan runs.
+rest_suites := $(filter-out $(quick_suites) $(asan_suites),$(all_suites))
 $(eval $(call runner_rules,-rest,$(rest_suites),programs simulator))
 check-rest: $(call runner_of,rest) $(if $(SUITES),,check-programs)
 	@$(test_environment) $(call run_suites,rest)

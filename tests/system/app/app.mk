@@ -25,8 +25,8 @@ $(BUILD)/app-latency: $(BUILD)/tests/system/app/latency.o $(app_libraries)
 	$(call link,-pie -rdynamic $^ $(app_link))
 
 # A runner for SUITES=unit/runtime alone. A sanitizer build of it compiles no other test and no program.
-$(BUILD)/check-app: $(BUILD)/tests/main.o $(BUILD)/suites.o $(call objects,$(suites) tests/support/app/app_kit.c tests/support/app/closing.c) \
-		$(app_libraries) $(BUILD)/libdtss-sqlite.so | $(app_loaded)
+$(BUILD)/check-app: $(BUILD)/tests/main.o $(BUILD)/suites.o $(call objects,$(filter %.c,$(suites)) tests/support/app/app_kit.c) \
+		$(BUILD)/tests/support/app/closing.o $(app_libraries) $(BUILD)/libdtss-sqlite.so | $(app_loaded)
 	$(call link,-pie $(wrap_check) $^ $(call package_libs,check) $(app_link))
 
 # The ordinary runners link the archives, so they export the function that libdtss-app would otherwise load.

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * app-member LOCATION [OPTION=VALUE]...: an application that scenarios.py controls through its standard input.
+ * app-member LOCATION [OPTION=VALUE]...: an application that the tests control through its standard input.
  *
  * It responds to its start and to each command with one line: "= RESULT TEXT", where a negative result is the name of the
  * error and the text is its message. Other lines are notes of effects, such as "ran 17". At the end of its input it closes

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* The data that dtss_graph_check() reports. tests/system/story/grpc/graphs.py gives bad graphs to every interface. */
+/* The data that dtss_graph_check() reports. story/grpc_graphs gives bad graphs to every interface. */
 #include <check.h>
 #include <dtss/error.h>
 #include <dtss/graph.h>

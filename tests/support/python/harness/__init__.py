@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: MIT
 """The harness of the Python tests. It needs only the standard library. See "Adding a test" in dtss_hacking(7)."""
 # flake8: noqa: F401
-from .checks import WAIT_S, has, require, same, set_wait_limit, until
+from .checks import WAIT_S, has, require, same, scenario, set_wait_limit, until
 from .client import Client, start_agent
 from .clock import MovingClock, fake_clock
 from .distance import DelayingProxy, PostgresProxy

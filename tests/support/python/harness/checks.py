@@ -34,6 +34,12 @@ def until(condition, what="", seconds=None, ignore=()):
         time.sleep(min(0.01 + waited / 5, 0.1))  # The pause grows, because many conditions start a program.
 
 
+def scenario(function):
+    """Make a function a test of pytest under its own name. In tests/system/story, it fails if it prints anything."""
+    function.__test__ = True
+    return function
+
+
 def require(condition, message):
     assert condition, str(message)[-3000:]
 

@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: MIT
 """Processes, and the site that owns them, their logs and their ports."""
-import atexit
 import contextlib
 import itertools
 import os
@@ -62,7 +61,7 @@ class Site(contextlib.ExitStack):
         if "PYTEST_CURRENT_TEST" in os.environ:
             print(text)
         elif has_failed:
-            atexit.register(sys.stderr.write, text)  # The traceback comes first, because the C runner shows only 4 KB.
+            sys.stderr.write(text)
 
     def new_name(self, stem):
         return f"{stem}{next(self.numbers)}"
@@ -106,7 +105,7 @@ class Site(contextlib.ExitStack):
         return holder.getsockname()[1]
 
 
-cleanup = Site()  # The default site is the current directory. main() closes it.
+cleanup = Site()  # The default site is the current directory. main() or a fixture closes it.
 
 
 def main(scenarios):

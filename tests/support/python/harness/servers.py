@@ -15,7 +15,9 @@ def postgres(command, *arguments, input=None, prefix=()):
     """Run a command of postgres.sh, which must succeed, and return its output."""
     words = [*prefix, "bash", SOURCE / "examples/demo/postgres.sh", command, *arguments]
     # PostgreSQL does not start with AddressSanitizer's runtime, which the sanitized suites preload into Python.
-    env = {name: value for name, value in os.environ.items() if name != "LD_PRELOAD"}
+    # The checks of glibc's allocator are for our own programs, and only slow the server down.
+    env = {name: value for name, value in os.environ.items()
+           if name not in ("LD_PRELOAD", "MALLOC_PERTURB_", "GLIBC_TUNABLES")}
     done = subprocess.run(list(map(str, words)), input=input or "", capture_output=True, text=True, env=env,
                           timeout=2 * wait_limit())
     assert done.returncode == 0, f"postgres.sh {command}: {done.stdout}{done.stderr}"
@@ -39,13 +41,18 @@ class Postgres:
         self.conninfo = self.control("start", *settings).strip()
         fields = dict(field.split("=") for field in self.conninfo.split())
         self.host, self.port = fields["host"], int(fields["port"])
+        self.url = f"postgres://dtss@{self.host}:{self.port}/dtss"
         return "postgres:" + self.conninfo
+
+
+def redis_program():
+    return os.environ.get("DTSS_TEST_REDIS") or "redis-server"
 
 
 def redis(site, directory, host, port, *options, **how):
     """Return the process, once it has loaded its data. how has the options of Process."""
     Path(directory).mkdir(exist_ok=True)
-    return site.spawn("redis-server", "--bind", host, "--port", port, "--dir", directory, "--save", "",
+    return site.spawn(redis_program(), "--bind", host, "--port", port, "--dir", directory, "--save", "",
                       "--protected-mode", "no", *options, merge=True, **how).prints("Ready to accept")
 
 

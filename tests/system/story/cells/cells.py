@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""Cells of real daemons on loopback ports. A scenario runs in an empty directory; see tests/support/cell_story.h."""
+"""Cells of real daemons on loopback ports."""
 
 import json
 import os

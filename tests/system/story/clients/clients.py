@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: MIT
 """One way to run each client against a scheduler that has TLS and tokens."""
 
-import os
-import resource
 import subprocess
 from typing import Optional
 
@@ -13,16 +11,12 @@ ADMIN = "an-admin-token-for-this-test"
 LIBRARIES = [name for name in ("cpp", "python", "go") if (BUILD / f"wrapper-{name}").exists()]
 CLIENTS = ["cli", "agent", *LIBRARIES]
 Env = dict[str, str]
+pairs: dict[str, list[str]] = {}  # conftest.py fills it for each test.
 
 
 def pem(name: str) -> list[str]:
     """The paths of a certificate and its key."""
-    return os.environ[f"PEM_{name}"].split()
-
-
-resource.setrlimit(resource.RLIMIT_CORE, (0, 0))  # The C++ program reports errors by an uncaught exception.
-os.environ.update(DTSS_CA=pem("ca")[0], DTSS_TOKEN=ADMIN, PYTHONPATH=os.environ["DTSS_PYTHON"],
-                  XDG_STATE_HOME=os.getcwd(), XDG_CONFIG_HOME=os.getcwd())
+    return pairs[name]
 
 
 class Process(harness.Process):

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 """
-The operations of clients far from the scheduler, which client_counts.py asserts and make bench-distance prints.
+The operations of clients far from the scheduler, which test_client_counts.py asserts and make bench-distance prints.
 
 Each operation prepares its tasks over a direct connection, measures one command through a proxy, and verifies the
 outcome. All connections use TLS.

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 """
-The operations whose round trips to PostgreSQL counts.py asserts, and make bench-distance prints.
+The operations whose round trips to PostgreSQL test_counts.py asserts, and make bench-distance prints.
 
 Each operation prepares its tasks, measures one request, and verifies the outcome. The preparation waits through a
 direct connection to the database, because a request to the scheduler would fill its cache.

@@ -1,17 +1,17 @@
 # SPDX-License-Identifier: MIT
-"""Run one chapter of the guide; see reader.py. With DTSS_UPDATE_GUIDE=1, write the real output into the chapter."""
+"""Run each chapter of the guide; see reader.py. With DTSS_UPDATE_GUIDE=1, write the real output into the chapter."""
 from __future__ import annotations
 
 import os
 import re
 import shutil
 import subprocess
-import sys
 import time
 from pathlib import Path
 
 import mock_systemd
 from harness import BUILD, SOURCE, Postgres, Site, blocks, cleanup, require, same, source
+from harness.namespaces import HOST_NAME, MOUNTS, NETWORK, unshare
 from reader import Reader, Step, Terminal
 
 UPDATE = bool(os.environ.get("DTSS_UPDATE_GUIDE"))
@@ -126,7 +126,7 @@ def free_ports(*shown: int) -> dict[str, str]:
 def available(present: object, what: str) -> bool:
     if not present:
         require(not os.environ.get("CI"), f"this test needs {what}")
-        print(f"skipped: a part of {' '.join(sys.argv).rpartition('/')[2]} needs {what}", flush=True)
+        print(f"skipped: a part of this test needs {what}", flush=True)
     return bool(present)
 
 
@@ -162,13 +162,16 @@ def engine() -> None:
         Reader({"": terminal}, ENGINE + (OWN_STORE if has_lmdb else []), local, UPDATE).follow("engine", omit)
 
 
+def can_isolate() -> bool:
+    probe = subprocess.run(["unshare", "--net", "--mount", "--uts", "true"], capture_output=True)
+    return available(probe.returncode == 0, "root")
+
+
 def isolate(hosts: str) -> bool:
-    """A cluster's scheduler listens on all addresses, so restart in namespaces without a network and with other users."""
-    unshare = ["unshare", "--net", "--mount", "--uts"]
-    if sys.argv[-1] != "isolated":
-        if available(subprocess.run([*unshare, "true"], capture_output=True).returncode == 0, "root"):
-            os.execvp("unshare", [*unshare, sys.executable, "-B", *sys.argv, "isolated"])
+    """A cluster's scheduler listens on all addresses, so continue without a network, and with other users."""
+    if not can_isolate():
         return False
+    unshare(NETWORK | MOUNTS | HOST_NAME)
     os.chmod(".", 0o755)
     Path("hosts").write_text(hosts)
     Path("passwd").write_text(Path("/etc/passwd").read_text() + "".join(
@@ -241,6 +244,3 @@ CHAPTERS = {
     "production": production,
     "how-it-works": lambda: on_one_machine("how-it-works", []),
 }
-
-if __name__ == "__main__":
-    CHAPTERS[sys.argv[1]]()

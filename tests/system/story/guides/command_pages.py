@@ -29,12 +29,11 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 import mock_systemd
-from chapters import available, isolate
+from chapters import can_isolate, isolate
 from harness import SOURCE, blocks, require, source
 from reader import COMMAND, FILE_NAME, Reader, Step, Terminal
 
 SCRIPT = Path(__file__).resolve()
-UNSHARE = ["unshare", "--net", "--mount", "--uts"]
 CONCURRENT_PAGES = 4
 ENVIRONMENT = """export TZ=UTC LC_ALL=C XDG_STATE_HOME=$HOME/.local/state XDG_CONFIG_HOME=$HOME/.config \\
     XDG_CACHE_HOME=$HOME/.cache XDG_DATA_HOME=$HOME/.local/share XDG_RUNTIME_DIR=/run BROWSER=true
@@ -99,7 +98,7 @@ def type_session(reader: Reader, block: str, verbose: bool) -> None:
 def follow(page: str, verbose: bool) -> None:
     preparation = preparation_of(page)
     examples = examples_of(page, preparation.whole_page)
-    isolate("127.0.0.1 localhost sched.example.org\n")
+    require(isolate("127.0.0.1 localhost sched.example.org\n"), "the examples need namespaces of their own")
     # This hides the sockets of the machine's container engine and service manager.
     subprocess.run("mount -t tmpfs tmpfs /run && hostname laptop", shell=True, check=True)
     os.mkdir("home")
@@ -123,7 +122,7 @@ def follow(page: str, verbose: bool) -> None:
 
 def passes(page: str, options: list[str]) -> bool:
     with tempfile.TemporaryDirectory(prefix="dtss-page-") as directory:
-        result = subprocess.run([*UNSHARE, sys.executable, "-B", SCRIPT, *options, page, "isolated"], cwd=directory,
+        result = subprocess.run([sys.executable, "-B", SCRIPT, *options, page, "isolated"], cwd=directory,
                                 stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
     if result.returncode or result.stdout:
         print(f"{page}: {'FAILED' if result.returncode else 'passed'}\n{result.stdout}", flush=True)
@@ -140,7 +139,7 @@ def main(arguments: list[str]) -> int:
             print(failure)
             return 1
         return 0
-    if not available(subprocess.run([*UNSHARE, "true"], capture_output=True).returncode == 0, "root"):
+    if not can_isolate():
         return 0
     pages = pages or sorted(path.name for path in (SOURCE / "man").glob("*.[18]"))
     with ThreadPoolExecutor(CONCURRENT_PAGES) as pool:

@@ -9,7 +9,6 @@ the prose after the tables. Each script runs with "set -e", in the order given h
 import json
 import os
 import re
-import sys
 
 from guide import Shell, write
 from harness import blocks, require, session, source
@@ -262,7 +261,7 @@ PARALLEL = {
         id=$(dtss submit --group g --hold true); dtss cancel --group g >&2; state $id""", "1\n1\ncancelled\n"),
 }
 
-# The differences are tested through gRPC, in tests/system/story/grpc/titan.py.
+# The differences are tested through gRPC, in story/grpc_titan.
 TITAN = {
     "SubmitJob": ("id=$(CELL); dtss wait $id; dtss logs $id", "hello\n"),
     "GetJobStatus": ("ID=1; CELL | grep -c '^state.*succeeded'", "1\n"),
@@ -332,7 +331,7 @@ def prepare(shell, name, text):
         require(json.loads(task)["timeout_ms"] == 90 * 60 * 1000, f"{command}: stored as {task}")
 
 
-def main(name):
+def check_section(name):
     heading, checks = SECTIONS[name]
     text = section(heading)
     rows = table_rows(text)
@@ -347,7 +346,3 @@ def main(name):
                 check = check.replace("CELL", cell)
             shell.expect(f"(set -e\n{check}\n)", out)
         shell.expect_no_stored_warning("--path jobs.db" if name == "celery" else "")
-
-
-if __name__ == "__main__":
-    main(sys.argv[1])

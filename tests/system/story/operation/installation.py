@@ -3,28 +3,19 @@
 
 import functools
 import os
-import shutil
 import signal
 import subprocess
-import sys
 from contextlib import suppress
 from pathlib import Path
 
 import harness
-from harness import BUILD, Client, Process, Scheduler, Site, cleanup, require
+from harness import BUILD, Client, Process, Scheduler, Site, cleanup
 
 TIMEOUT_SECONDS = 20
 TOKEN = "a-token-for-this-test-only"
 AWAIT_GO = "until [ -e go ]; do sleep 0.02; done"
 until = functools.partial(harness.until, seconds=10)
 read = cleanup.read
-
-
-def need_program(name: str) -> None:
-    if not shutil.which(name):
-        require(not os.environ.get("CI"), f"{name} is not installed; run make deps-proof")
-        print(f"skipped: {name} is not installed; run make deps-proof")
-        sys.exit(0)
 
 
 class Script(Process):
