@@ -392,6 +392,11 @@ static json_t *operation_of(const struct route *route)
 
 	if (body)
 		json_object_set_new(object, "requestBody", body);
+	if (route->flags & ROUTE_BULK)
+		json_object_set_new(
+			object, "description",
+			json_string("Reads only the URL. A body is refused unless it is `[]`, or an object with "
+				    "only `reason`, `\"dry_run\":false` and values that the URL repeats."));
 	if ((route->flags & ROUTE_OPEN) && route->handle != api_raft_peer)
 		json_object_set_new(object, "security", json_array());
 	return object;

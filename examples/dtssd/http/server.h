@@ -326,7 +326,7 @@ int exchange_query(struct exchange *x, void *base);
  * What was read lives only during that call. */
 void exchange_body(struct exchange *x, void *base, void (*send)(struct exchange *x, void *base));
 /* Returns 1, after it has replied, if the body names a filter or an option although the route does not read it. A route with
- * ROUTE_BULK also refuses an array, malformed JSON, and other common names for a selection, a limit or a dry run. */
+ * ROUTE_BULK refuses every body that has more than a reason, "dry_run":false and values that the URL repeats. */
 int exchange_refuses_body(struct exchange *x);
 /* The id in the path: 0, or 404 has been replied. */
 int exchange_task(struct exchange *x, dtss_task_id *ret_id);

@@ -22,10 +22,10 @@ MEMBERS = [("error", "Timeout"), ("arg", "n=1"), ("fingerprint", "0123456789ab")
            ("finished_before", "2020-01-01"), ("preview", True), ("dry_run", True),
            ("dryRun", True), ("dry-run", "yes"), ("args", {"n": 2})]
 PART = '--b\r\nContent-Disposition: form-data; name="%s"\r\n\r\n7\r\n'
-HARMLESS = ["", " \r\n", "{}", "[]", " [ ]\n", "null", "a note", "reason=see+[1]", "\ufeff{}".encode(),
-            {"dry_run": False}, {"dryRun": False}, {"ids": None}, {"args": []},
-            {"reason": "r", "id": "req-1", "from": "the dashboard"},
-            {"requested_by": {"name": "ops", "id": 3}}, {"options": {}}, PART % "reason"]
+NOTES = ["null", "a note", "reason=see+[1]", PART % "reason"]
+NOTE_MEMBERS = [("dryRun", False), ("args", []), ("id", "req-1"), ("from", "the dashboard"),
+                ("requested_by", {"name": "ops", "id": 3}), ("options", {})]
+HARMLESS = ["", " \r\n", "{}", "[]", " [ ]\n", "\ufeff{}".encode(), {"dry_run": False}, {"ids": None}, {"reason": "r"}]
 
 
 def populated(*settings):
@@ -64,13 +64,13 @@ def every_bulk_route_refuses_what_it_would_ignore():
     same(sorted(offered), sorted(TASK_OPERATIONS))
     urls = [*map(task_url, TASK_OPERATIONS), "/schedules/s/backfill/cancel", "/files/gc"]
     for url in urls:
-        for body in UNREADABLE:
+        for body in UNREADABLE + NOTES:
             refusal(server, url, body)
         refusal(server, url, "dry_run: true", headers=JSON)
-        same(refusal(server, url, "reason=x&dryRun=1"), "dryRun")
-        same(refusal(server, url, PART % "reason" + PART % "ids" + "--b--\r\n"), "ids")
-        same(refusal(server, url, {"params": {"dry_run": True}}), "dry_run")
-        for name, value in MEMBERS:
+        refusal(server, url, "reason=x&dryRun=1")
+        refusal(server, url, PART % "reason" + PART % "ids" + "--b--\r\n")
+        same(refusal(server, url, {"params": {"dry_run": True}}), "params")
+        for name, value in MEMBERS + NOTE_MEMBERS:
             same(refusal(server, url, {"reason": "x", name: value}), name)
     same(refusal(server, task_url("retry"), {"set": {"n": "2"}}), "set")
     for operation in TASK_OPERATIONS:
@@ -95,9 +95,9 @@ def a_body_may_repeat_the_url():
     server = populated()
     same(server.call("/tasks/cancel?ids=2", "[]", headers=JSON)["done"], 1)
     same([task for task, state, _ in snapshot(server) if state == "cancelled"], [2])
-    body = {"queue": "q", "error": "KeyError", "dryRun": True}
+    body = {"queue": "q", "error": "KeyError", "dry_run": True}
     same(server.call("/tasks/remove?queue=q&error=KeyError&dry_run=yes", body)["found"], 1)
-    same(server.call("/tasks/remove?ids=4&retried=no&dry_run=yes", {"id": 4, "retried": False})["found"], 1)
+    same(server.call("/tasks/remove?ids=4&retried=no&dry_run=yes", {"ids": 4, "retried": False})["found"], 1)
     server.call("/schedules/s/backfill/cancel", {"name": "s"})
     same(len(snapshot(server)), 4)
 
@@ -107,7 +107,13 @@ def listings_and_the_routes_for_one_task_stay_lenient():
     server = populated()
     for query in "array=0", "until=1970-01-01T00:00:00Z":
         same(len(server.call(f"/tasks?{query}")["tasks"]), 4)
-    for body in "[7]", '{"a":1,}', {"error": "a note", "limit": 1, "ids": []}:
+    before = snapshot(server)
+    for body in ("x=1&dry_run=yes", '{"dry_run":true,}', PART % "dry_run", '{"dry_run":true}'.encode("utf-16")):
+        same(refusal(server, "/tasks/2/cancel", body), "dry_run")
+    for body in "priority=5", {"priority": 4}:
+        same(refusal(server, "/tasks/4/retry", body), "priority")
+    same(snapshot(server), before)
+    for body in "a note", "[7]", '{"a":1,}', {"error": "a note", "limit": 1, "ids": []}:
         same(server.call(f"/tasks/{server.submit()}/cancel", body)["state"], "cancelled")
     same(server.call("/tasks/4/retry", {"error": "KeyError", "arg": "x"})["retry_of"], 4)
 

@@ -21,8 +21,8 @@ def a_body_that_would_be_ignored_is_rejected():
     for path, body, field in [("/tasks/cancel?queue=mail", {"key": "r1", "dry_run": True}, "key"),
                               ("/tasks/cancel?queue=mail", {"queue": "other"}, "queue"),
                               ("/tasks/cancel?queue=mail", {"user": "a"}, "user"),
-                              ("/tasks/cancel?queue=mail", "x=1&dry_run=yes", "dry_run"),
-                              ("/tasks/1/retry", {"priority": 5}, "priority"), ("/files/gc", "dry_run", "dry_run")]:
+                              ("/tasks/cancel?queue=mail", "x=1&dry_run=yes", None),
+                              ("/tasks/1/retry", {"priority": 5}, "priority"), ("/files/gc", "dry_run", None)]:
         status, error = server.probe(path, body)
         same((status, error.get("field")), (400, field))
     checked = 0
@@ -40,7 +40,7 @@ def a_body_that_would_be_ignored_is_rejected():
 def other_bodies_are_accepted():
     server = Scheduler("memory")
     server.submit(queue="mail")
-    for body in "", "{}", "null", "text", {"reason": "r"}, {"key": None, "dry_run": False}:
+    for body in "", "{}", {"reason": "r"}, {"key": None, "dry_run": False}:
         same(server.call("/tasks/cancel?queue=none", body)["found"], 0)
     same(server.call("/tasks/priority?queue=mail&priority=2&dry_run=yes",
                      {"queue": "mail", "priority": 2, "dry_run": True})["found"], 1)
