@@ -10,13 +10,13 @@
 #include <string.h>
 #include <strings.h>
 #include <unistd.h>
+#include "common/base64.h"
 #include "common/log.h"
 #include "common/text_file.h"
 #include "dtss-agent/base/limits.h"
 
 #define HUB_SERVER "https://index.docker.io/v1/"
 #define HEADER_NAME "X-Registry-Auth: "
-#define BASE62 "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789"
 #define BLANKS " \t\r\n"
 /* These two strings are part of the protocol of credential helpers. */
 #define HELPER_NOT_FOUND "credentials not found in native keychain"
@@ -120,51 +120,18 @@ static json_t *auth_entry(json_t *entries, const struct registry_auth *auth)
 
 /* ---- the header ---- */
 
-/* Writes padded base64url, the only form that both engines accept. */
-static void auth_encode(const unsigned char *in, size_t len, char *out)
-{
-	static const char digits[] = BASE62 "-_=";
-
-	for (size_t i = 0; i < len; i += 3) {
-		uint32_t group = (uint32_t)in[i] << 16;
-
-		if (i + 1 < len)
-			group |= (uint32_t)in[i + 1] << 8;
-		if (i + 2 < len)
-			group |= in[i + 2];
-		for (size_t k = 0; k < 4; k++)
-			*out++ = digits[i + k <= len ? group >> (18 - 6 * k) & 63 : 64];
-	}
-	*out = '\0';
-}
-
 /* Decodes base64 in place. Returns 0, or -1 if the text is not base64 or contains a NUL. */
 static int auth_decode(char *text)
 {
-	static const char digits[] = BASE62 "+/";
-	const char *in = text;
-	uint32_t group = 0;
-	int bits = 0;
+	const char *padding = text + strspn(text, BASE64_STANDARD BLANKS); /* The base64 command wraps its output. */
+	const size_t encoded_len = strlen(text);
+	size_t len;
 
-	for (; *in && *in != '='; in++) {
-		const char *digit = strchr(digits, *in);
-
-		if (strchr(BLANKS, *in)) /* The base64 command wraps its output. */
-			continue;
-		if (!digit)
-			return -1;
-		group = group << 6 | (uint32_t)(digit - digits);
-		bits += 6;
-		if (bits < 8)
-			continue;
-		bits -= 8;
-		if ((*text++ = (char)(group >> bits & 0xff)) == '\0')
-			return -1;
-	}
-	if (in[strspn(in, "=" BLANKS)] != '\0')
+	if (padding[strspn(padding, "=" BLANKS)] != '\0')
 		return -1;
-	memset(text, 0, strlen(text));
-	return 0;
+	len = base64_decode(text, text);
+	memset(text + len, 0, encoded_len - len);
+	return strlen(text) == len ? 0 : -1;
 }
 
 /* Each value may be NULL. */
@@ -180,9 +147,9 @@ static void auth_finish(struct registry_auth *auth, const char *user, const char
 	object = json_pack("{s:s*,s:s*,s:s*,s:s*,s:s}", "username", user, "password", password, "identitytoken",
 			   identity_token, "registrytoken", registry_token, "serveraddress", auth->server);
 	text = object ? json_dumps(object, JSON_COMPACT) : NULL;
-	auth->header = text ? malloc(sizeof HEADER_NAME + (strlen(text) + 2) / 3 * 4) : NULL;
-	if (auth->header)
-		auth_encode((const unsigned char *)text, strlen(text), stpcpy(auth->header, HEADER_NAME));
+	auth->header = text ? malloc(sizeof HEADER_NAME + BASE64_LEN(strlen(text))) : NULL;
+	if (auth->header) /* Padded base64url is the only form that both engines accept. */
+		base64_encode(stpcpy(auth->header, HEADER_NAME), text, strlen(text), BASE64_URL);
 	else
 		auth_fail(auth, "out of memory");
 	auth_erase(text);
@@ -228,7 +195,7 @@ static void auth_from_helper(struct registry_auth *auth, const char *name, const
 	const char *const argv[] = { auth->helper, "get", NULL };
 	int err;
 
-	if (name[strspn(name, BASE62 "._-")] != '\0' ||
+	if (name[strspn(name, BASE64_ALPHANUMERIC "._-")] != '\0' ||
 	    snprintf(auth->helper, sizeof auth->helper, "docker-credential-%s", name) >= (int)sizeof auth->helper) {
 		auth_fail(auth, "%s: the name of a credential helper must be a word, such as \"pass\"", path);
 		return;

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "common/base64.h"
 #include "common/bundle/manifest.h"
 
 /* A job is rewritten as an ordinary task with a name and a stand-in command, and gets its payload after that task was read. */
@@ -121,20 +122,16 @@ static int job_refuse_size(struct json_reader *r, const struct job *job)
 
 int job_decode(struct json_reader *r, const char *field, const char *base64, struct job_bytes *bytes)
 {
-	static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-	const size_t count = strspn(base64, digits), padding = strspn(base64 + count, "=");
+	const size_t count = strspn(base64, BASE64_STANDARD), padding = strspn(base64 + count, "=");
 	char *payload = json_reader_alloc(r, count, 1);
-	uint32_t bits = 0;
 
 	if (base64[count + padding] || padding > 2 || (count + padding) % 4 != 0)
 		return job_refuse(r, field, "Base64 with padding and without line breaks");
-	for (size_t i = 0; payload && i < count; i++) {
-		bits = bits << 6 | (uint32_t)(strchr(digits, base64[i]) - digits);
-		if (i % 4 != 0)
-			payload[bytes->len++] = (char)(bits >> (6 - 2 * (i % 4)));
-	}
+	if (!payload)
+		return DTSS_E_NOMEM;
+	bytes->len = base64_decode(payload, base64);
 	bytes->data = payload;
-	return payload ? 0 : DTSS_E_NOMEM;
+	return 0;
 }
 
 /* Returns the member, which is created from fresh if it is absent or null. One of the wrong type is rejected later. */

@@ -19,6 +19,7 @@ const struct storage_ops *storage_s3(const char *location, struct problem *p)
 #include <stdlib.h>
 #include <string.h>
 #include <dtss/tls.h>
+#include "common/base64.h"
 #include "common/clock.h"
 #include "common/curl_stale.h"
 #include "common/files.h"
@@ -291,17 +292,13 @@ static struct curl_slist *headers_of(const struct text *body, const struct s3_cr
 	struct curl_slist *headers = NULL;
 	char hash[DIGEST_LEN + 1];
 	unsigned char md5[16];
-	gnutls_datum_t base64;
+	char encoded_md5[BASE64_LEN(sizeof md5) + 1];
 
 	add_header(&headers, "x-amz-content-sha256", digest_of(hash, body ? body->bytes : "", body ? body->len : 0));
 	add_header(&headers, "x-amz-security-token", keys->token);
 	add_header(&headers, "Content-Type", body ? "application/octet-stream" : NULL);
-	if (body && gnutls_hash_fast(GNUTLS_DIG_MD5, body->bytes, body->len, md5) == 0 && /* for Object Lock */
-	    gnutls_base64_encode2(&(gnutls_datum_t){ md5, sizeof md5 }, &base64) == 0) {
-		snprintf(hash, sizeof hash, "%.*s", (int)base64.size, (char *)base64.data);
-		add_header(&headers, "Content-MD5", hash);
-		gnutls_free(base64.data);
-	}
+	if (body && gnutls_hash_fast(GNUTLS_DIG_MD5, body->bytes, body->len, md5) == 0) /* for Object Lock */
+		add_header(&headers, "Content-MD5", base64_encode(encoded_md5, md5, sizeof md5, BASE64_STANDARD));
 	return headers;
 }
 

@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include "common/base64.h"
 #include "common/packed.h"
 #include "dtssd/api/job.h"
 #include "dtssd/api/lease_text.h"
@@ -12,6 +13,7 @@
 #include "dtssd/http/relay.h"
 
 #define RESPONSE_MAX 67108864
+#define ENCODED_CHUNK 768      /* a multiple of 3, so that only the last chunk is padded */
 #define REFERENCE "{\"$job\":" /* In the payload of a task with the tag dtss:inputs, an ID and a brace follow. */
 
 struct value {
@@ -70,25 +72,13 @@ int lease_parse(const struct exchange *x, const char *text, dtss_task_id *ret_ta
 
 static void put_base64(struct text *t, const uint8_t *bytes, size_t len)
 {
-	static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+	char encoded[BASE64_LEN(ENCODED_CHUNK) + 1];
 
 	text_add(t, "\"", 1);
-	for (size_t i = 0; i < len; i += 3) {
-		const int has_second = i + 1 < len, has_third = i + 2 < len;
-		unsigned bits = (unsigned)bytes[i] << 16;
-		char group[] = { '=', '=', '=', '=' };
+	for (size_t i = 0; i < len; i += ENCODED_CHUNK) {
+		const size_t chunk = len - i < ENCODED_CHUNK ? len - i : ENCODED_CHUNK;
 
-		if (has_second)
-			bits |= (unsigned)bytes[i + 1] << 8;
-		if (has_third)
-			bits |= bytes[i + 2];
-		group[0] = digits[bits >> 18];
-		group[1] = digits[bits >> 12 & 63];
-		if (has_second)
-			group[2] = digits[bits >> 6 & 63];
-		if (has_third)
-			group[3] = digits[bits & 63];
-		text_add(t, group, sizeof group);
+		text_add(t, base64_encode(encoded, bytes + i, chunk, BASE64_STANDARD), BASE64_LEN(chunk));
 	}
 	text_add(t, "\"", 1);
 }
