@@ -10,6 +10,7 @@
 #include "common/options.h"
 #include "common/saved.h"
 #include "common/units.h"
+#include "common/url.h"
 #include "dtss-agent/base/limits.h"
 #include "dtss-agent/daemon/credentials.h"
 #include "dtss-agent/daemon/daemon.h"
@@ -498,7 +499,7 @@ static int complete(struct settings *s)
 	int rc;
 
 	if (!s->server && !s->join && url && url[0] && (refusal = read_server(s, url)) != NULL)
-		return options_refuse(PROGRAM, "DTSS_URL=%s: %s", url, refusal);
+		return options_refuse(PROGRAM, "DTSS_URL=%s: %s", url_for_message(url), refusal);
 	if ((rc = check_options(s)) != 0)
 		return rc;
 	(void)gethostname(host, sizeof host - 1); /* If this fails, the empty name is rejected. */

@@ -3,43 +3,20 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include "common/url.h"
 #include "dtss-agent/base/limits.h"
-
-static int url_is_tls(const char *url)
-{
-	return strncmp(url, "https://", strlen("https://")) == 0;
-}
-
-static int url_is_http(const char *url)
-{
-	size_t scheme = strlen(url_is_tls(url) ? "https://" : "http://");
-
-	return (url_is_tls(url) || strncmp(url, "http://", scheme) == 0) && strcspn(url + scheme, ",/") > 0;
-}
-
-/* The length of the first URL of a list, without slashes at its end. */
-static size_t url_len(const char *url)
-{
-	size_t len = strcspn(url, ",");
-
-	while (len > 0 && url[len - 1] == '/')
-		len--;
-	return len;
-}
-
-static const char *url_next(const char *list)
-{
-	const char *comma = strchr(list, ',');
-
-	return comma ? comma + 1 : NULL;
-}
 
 const char *addresses_check(const char *list)
 {
 	size_t count = 0;
 
-	for (; list; list = url_next(list)) {
-		if (!url_is_http(list))
+	for (const char *at = list; at; at = url_next(at)) {
+		struct url url;
+		const int is_valid = url_parse(&url, at, url_len(at)) == 0;
+
+		if (!is_valid && url_may_have_password(list))
+			return URL_PASSWORD_REFUSAL;
+		if (!is_valid)
 			return "expected http://HOST:PORT, several such URLs separated by commas, or the path of a "
 			       "store file such as ./jobs.db";
 		if (++count > DTSS_MEMBERS_MAX)
@@ -68,14 +45,9 @@ size_t addresses_tls_count(const char *list)
 
 int addresses_within(const char *list, const char *all)
 {
-	for (; list; list = url_next(list)) {
-		const char *url = all;
-
-		while (url && (url_len(url) != url_len(list) || strncmp(url, list, url_len(list)) != 0))
-			url = url_next(url);
-		if (!url)
+	for (; list; list = url_next(list))
+		if (!url_is_listed(list, all))
 			return 0;
-	}
 	return 1;
 }
 
@@ -99,15 +71,17 @@ struct address *addresses_add(struct addresses *set, const char *url)
 {
 	struct address **link = &set->first;
 	size_t len = url_len(url);
+	struct url parsed;
 
 	while (*link && !address_is(*link, url))
 		link = &(*link)->next;
-	if (*link || !url_is_http(url) || set->count >= (size_t)ADDRESSES_MAX)
+	if (*link || url_parse(&parsed, url, len) != 0 || set->count >= (size_t)ADDRESSES_MAX)
 		return *link;
 	*link = calloc(1, sizeof **link + len + 1);
 	if (!*link)
 		return NULL;
 	memcpy((*link)->url, url, len);
+	(*link)->is_tls = parsed.is_tls;
 	set->count++;
 	return *link;
 }
@@ -126,7 +100,7 @@ int addresses_open(struct addresses *set, const char *list)
 		if (!a)
 			return -1;
 		a->given = 1;
-		set->plain |= !url_is_tls(list);
+		set->plain |= !a->is_tls;
 	}
 	return 0;
 }
@@ -158,5 +132,5 @@ void addresses_close(struct addresses *set, struct post_client *client)
 
 int addresses_trust(const struct addresses *set, const struct address *a)
 {
-	return set->plain || url_is_tls(a->url);
+	return set->plain || a->is_tls;
 }

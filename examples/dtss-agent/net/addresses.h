@@ -11,6 +11,7 @@ struct address {
 	struct post probe;
 	uint64_t probed_ns; /* when the last probe ended; 0: there was none */
 	uint64_t heard_ns;  /* when the last probe began that got a response, or a refusal that counts */
+	int is_tls;         /* an https:// URL */
 	int given;          /* by --server */
 	int listed;         /* in the leader's member list */
 	int logged;         /* 1: the log says that this member is reachable; -1: that it is not */

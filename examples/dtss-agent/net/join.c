@@ -10,10 +10,11 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+#include "common/base64.h"
 #include "common/text.h"
+#include "common/url.h"
 #include "dtss-agent/net/addresses.h"
 
-#define BASE64URL "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_"
 #define PEM_WIDTH 64
 #define JOIN_TIMEOUT_MS 30000
 #define JOIN_FILE_MAX 65536
@@ -58,10 +59,12 @@ const char *join_check(const char *line)
 	if (strlen(line) > JOIN_LINE_MAX)
 		return "expected at most 16384 bytes";
 	join_server(line, server);
+	if (addresses_check(server) && url_may_have_password(line))
+		return URL_PASSWORD_REFUSAL;
 	if (!strchr(line, '#') || addresses_check(server) || join_invitation(line, &invitation) != 0)
 		return "expected https://HOST:PORT#INVITATION, as dtss cluster invite prints it";
 	ca = join_certificates(line);
-	if (ca && (!ca[0] || ca[strspn(ca, BASE64URL "~")]))
+	if (ca && (!ca[0] || ca[strspn(ca, BASE64_URL "~")]))
 		return "the CA certificate in the invitation is damaged; copy the whole line from dtss cluster invite";
 	if (ca && addresses_tls_count(server) != addresses_count(server))
 		return "expected only https URLs in an invitation that has a CA certificate";
@@ -99,14 +102,11 @@ static void join_add_pem(struct text *pem, const char *base64url, size_t len)
 
 	text_add(pem, begin, strlen(begin));
 	for (size_t i = 0; i < len; i++) {
+		const char digit = base64_translate(base64url[i], BASE64_URL, BASE64_STANDARD);
+
 		if (i % PEM_WIDTH == 0)
 			text_add(pem, "\n", 1);
-		if (base64url[i] == '-')
-			text_add(pem, "+", 1);
-		else if (base64url[i] == '_')
-			text_add(pem, "/", 1);
-		else
-			text_add(pem, &base64url[i], 1);
+		text_add(pem, &digit, 1);
 	}
 	text_add(pem, "===", (4 - len % 4) % 4);
 	text_add(pem, end, strlen(end));

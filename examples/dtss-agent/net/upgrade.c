@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "common/limits.h"
+#include "common/url.h"
 #include "dtss-agent/base/limits.h"
 
 void upgrade_close(struct upgrade *u, const char *why)
@@ -101,18 +102,25 @@ static void upgrade_say(struct upgrade *u, const char *text)
 	text_add(&u->out, text, strlen(text));
 }
 
-/* The base is SCHEME://[USER@]HOST[:PORT][/PREFIX], and libcurl has just connected to it. */
+/* libcurl has just connected to the base, whose path may be the prefix of a proxy. */
 static void upgrade_ask(struct upgrade *u)
 {
-	const char *host = strstr(u->client->base, "://") + 3, *prefix = host + strcspn(host, "/");
-	const char *user_end = memrchr(host, '@', (size_t)(prefix - host));
 	const char *authorization = post_client_authorization(u->client);
+	struct url base;
 
-	host = user_end ? user_end + 1 : host;
+	if (url_parse(&base, u->client->base, strlen(u->client->base)) != 0) {
+		upgrade_close(u, dtss_strerror(DTSS_E_NOMEM)); /* The URL was checked earlier. */
+		return;
+	}
 	upgrade_say(u, "GET ");
-	upgrade_say(u, prefix);
+	if (strcmp(base.path, "/") != 0)
+		upgrade_say(u, base.path);
 	upgrade_say(u, "/api/v2/link HTTP/1.1\r\nConnection: Upgrade\r\nUpgrade: dtss\r\nHost: ");
-	text_add(&u->out, host, (size_t)(prefix - host));
+	upgrade_say(u, base.host);
+	if (base.port[0]) {
+		upgrade_say(u, ":");
+		upgrade_say(u, base.port);
+	}
 	if (authorization) {
 		upgrade_say(u, "\r\n");
 		upgrade_say(u, authorization);

@@ -8,6 +8,7 @@
 #include <unistd.h>
 #include "common/link_url.h"
 #include "common/saved.h"
+#include "common/url.h"
 #include "dtss/client/identity.h"
 #include "dtss/client/members.h"
 #include "dtss/home/home.h"
@@ -114,6 +115,10 @@ static int address_near(struct cli *cli, const char *path)
 {
 	struct problem p;
 
+	if ((strstr(path, "://") || link_url_lacks_scheme(path)) && url_may_have_password(path)) {
+		say("%s is a URL with a password; expected the path of a store file, or dtss://HOST:PORT", cli->named);
+		return -1;
+	}
 	if (link_url_lacks_scheme(path)) {
 		say("%s (from %s) has no scheme; write dtss://%s, or ./%s for a file", path, cli->named, path, path);
 		return -1;
@@ -156,15 +161,9 @@ static int is_set(const char *variable)
 /* Returns 1 if every address that the user has given is in the comma-separated list. */
 static int are_all_listed(const char *list)
 {
-	for (size_t i = 0; members_listed(i); i++) {
-		const char *url = members_listed(i), *at = list;
-		size_t len = strlen(url);
-
-		while (at && (strncmp(at, url, len) != 0 || !strchr(",", at[len + strspn(at + len, "/")])))
-			at = strchr(at, ',') ? strchr(at, ',') + 1 : NULL;
-		if (!at)
+	for (size_t i = 0; members_listed(i); i++)
+		if (!url_is_listed(members_listed(i), list))
 			return 0;
-	}
 	return 1;
 }
 

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include "common/url.h"
 #include "dtss/base/member.h"
 #include "dtss/client/call.h"
 #include "dtss/client/local_admin.h"
@@ -12,7 +13,6 @@
 
 #define LINK_SCHEME "dtss://"
 #define LINK_TLS_SCHEME "dtsss://"
-#define PORT_MAX 65535
 
 struct member {
 	char url[URL_MEMBER_MAX];
@@ -45,22 +45,14 @@ static size_t member_find(const char *url)
 	return i;
 }
 
-static int is_url(const char *url)
+/* The address of a link is HOST:PORT and nothing else. url is that address after its HTTP scheme has been prepended. */
+static int is_valid(const char *url, const char *scheme, int is_link)
 {
-	CURLU *parsed = curl_url();
-	int valid = (starts_with(url, "http://") || starts_with(url, "https://")) && !strpbrk(url, " \t\r\n") &&
-		    curl_url_set(parsed, CURLUPART_URL, url, 0) == CURLUE_OK;
+	struct url parsed;
 
-	curl_url_cleanup(parsed);
-	return valid;
-}
-
-static int is_host_and_port(const char *text)
-{
-	const char *colon = strrchr(text, ':');
-
-	return colon && colon != text && colon[1] && !colon[1 + strspn(colon + 1, "0123456789")] &&
-	       strtoul(colon + 1, NULL, 10) <= PORT_MAX && !strpbrk(text, "/@?#");
+	if (url_parse(&parsed, url, strlen(url)) != 0)
+		return 0;
+	return !is_link || (parsed.port[0] && !strpbrk(url + strlen(scheme), "/@?#"));
 }
 
 /* Returns NULL, or why the address cannot be added. */
@@ -81,7 +73,7 @@ static const char *member_add(const char *text, size_t len, int is_link)
 		len--;
 	if (snprintf(url, URL_MEMBER_MAX, "%s%.*s", scheme, (int)(len - skip), text + skip) >= URL_MEMBER_MAX)
 		return "an address can have at most 2047 bytes";
-	if (!is_url(url) || (is_link && !is_host_and_port(url + strlen(scheme))))
+	if (!is_valid(url, scheme, is_link))
 		return is_link ? "expected " LINK_SCHEME "HOST:PORT, or a list such as " LINK_SCHEME "a:8080,b:8080" :
 				 "expected http://HOST:PORT, or a list such as http://a:8080,http://b:8080";
 	if (member_find(url) < members.count)
@@ -93,19 +85,20 @@ static const char *member_add(const char *text, size_t len, int is_link)
 static int members_parse(const char *list, const char *source, int is_link)
 {
 	memset(&members, 0, sizeof members);
-	for (;;) {
-		size_t len = strcspn(list, ",");
-		const char *problem = member_add(list, len, is_link);
+	for (const char *at = list; at; at = url_next(at)) {
+		const size_t len = strcspn(at, ",");
+		const char *problem = member_add(at, len, is_link);
 
-		if (problem) {
-			say("invalid %s \"%.*s\" in %s: %s", is_link ? "address" : "URL", (int)len, list, source,
+		if (!problem)
+			continue;
+		if (url_may_have_password(list))
+			say("invalid address in %s: " URL_PASSWORD_REFUSAL, source);
+		else
+			say("invalid %s \"%.*s\" in %s: %s", is_link ? "address" : "URL", (int)len, at, source,
 			    problem);
-			return -1;
-		}
-		if (!list[len])
-			return 0;
-		list += len + 1;
+		return -1;
 	}
+	return 0;
 }
 
 int members_set(const char *list, const char *source)
@@ -131,7 +124,7 @@ void members_select(size_t index)
 int members_have_tls(void)
 {
 	for (size_t i = 0; i < members.count; i++)
-		if (starts_with(members.all[i].url, "https://"))
+		if (url_is_tls(members.all[i].url))
 			return 1;
 	return 0;
 }
@@ -199,8 +192,11 @@ void members_confirm(void)
 /* A token that was sent over TLS must not follow a redirect into plain HTTP. */
 int members_may_follow(const char *from, const char *url)
 {
-	return strlen(url) < URL_MEMBER_MAX && is_url(url) &&
-	       (starts_with(url, "https://") || !starts_with(from, "https://"));
+	struct url source, target;
+
+	if (strlen(url) >= URL_MEMBER_MAX || url_parse(&target, url, strlen(url)) != 0)
+		return 0;
+	return target.is_tls || (url_parse(&source, from, strlen(from)) == 0 && !source.is_tls);
 }
 
 static int is_trustworthy(const char *url)

@@ -5,10 +5,11 @@
  * CA is the CA's certificate in unpadded base64url; several are joined by '~'. With the certificate itself, the agent can
  * verify the scheduler in the ordinary way before it sends the invitation.
  */
-#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "common/base64.h"
+#include "common/url.h"
 #include "dtss/client/again.h"
 #include "dtss/cluster/setup.h"
 #include "dtss/home/profile.h"
@@ -18,16 +19,6 @@
 #define CA_TEXT_MAX 8192 /* what an agent accepts */
 #define CA_FILE_MAX 1048576
 #define BEGIN "-----BEGIN CERTIFICATE-----"
-#define SCHEME "https://"
-
-static char to_base64url(char base64)
-{
-	if (base64 == '+')
-		return '-';
-	if (base64 == '/')
-		return '_';
-	return base64;
-}
 
 /* Only certificates are copied, because the file may hold a key too. Returns the length that they need. */
 static size_t encode_certificates(const char *pem, char text[CA_TEXT_MAX + 1])
@@ -38,11 +29,11 @@ static size_t encode_certificates(const char *pem, char text[CA_TEXT_MAX + 1])
 		text[len < CA_TEXT_MAX ? len : CA_TEXT_MAX] = separator;
 		len++;
 		for (pem += strlen(BEGIN); *pem && *pem != '-'; pem++) {
-			char c = to_base64url(*pem);
+			const char digit = base64_translate(*pem, BASE64_STANDARD, BASE64_URL);
 
-			if (!isalnum((unsigned char)c) && c != '-' && c != '_')
+			if (!digit)
 				continue;
-			text[len < CA_TEXT_MAX ? len : CA_TEXT_MAX] = c;
+			text[len < CA_TEXT_MAX ? len : CA_TEXT_MAX] = digit;
 			len++;
 		}
 	}
@@ -75,7 +66,7 @@ int command_cluster_invite(struct cli *cli)
 	struct call call = { .once = 1 };
 	int rc;
 
-	if (strncmp(cli->url, SCHEME, strlen(SCHEME)) != 0) {
+	if (!url_is_tls(cli->url)) {
 		say("an invitation needs the scheduler's https:// URL, not %s; %s", cli->url,
 		    profile_needs_root() ? PROFILE_SUDO_ADVICE : "set up TLS with dtss cluster init, or give --url");
 		return CLI_FAILED;

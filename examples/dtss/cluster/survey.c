@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "common/limits.h"
+#include "common/url.h"
 #include "dtss/client/call.h"
 #include "dtss/client/members.h"
 #include "dtss/view/view.h"
@@ -294,7 +295,7 @@ static int verify_members(struct survey *s, const json_t *cluster)
 		const char *url = task_text(member, "url");
 		const int is_running = task_number(member, "age_ms") < MEMBER_SILENT_MS;
 
-		if (!is_running || strncmp(url, "https://", strlen("https://")) != 0 || s->count == DTSS_MEMBERS_MAX)
+		if (!is_running || !url_is_tls(url) || s->count == DTSS_MEMBERS_MAX)
 			continue;
 		(void)snprintf(s->targets[s->count].url, URL_MEMBER_MAX, "%s", url);
 		if (begin_request(s, &s->targets[s->count++]) != 0)

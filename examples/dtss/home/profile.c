@@ -8,6 +8,7 @@
 #include <unistd.h>
 #include "common/saved.h"
 #include "common/text_file.h"
+#include "common/url.h"
 #include "dtss/base/cli.h"
 
 void profile_at(struct profile *ret, const char *dir)
@@ -59,8 +60,8 @@ int profile_url(const struct profile *profile, char *url, size_t cap)
 		text[--len] = '\0';
 	snprintf(url, cap, "%s", saved_trim(text));
 	free(text);
-	if (strncmp(url, "https://", strlen("https://")) == 0 && !strpbrk(url, "\r\n"))
+	if (url_is_tls(url) && !strpbrk(url, "\r\n"))
 		return 1;
-	say("%s: expected one line with https:// URLs, separated by commas, not \"%.80s\"", path, url);
+	say("%s: expected one line with https:// URLs, separated by commas, not \"%.80s\"", path, url_for_message(url));
 	return -1;
 }

@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include "common/system_unit.h"
+#include "common/url.h"
 #include "dtss/client/address.h"
 #include "dtss/client/call.h"
 #include "dtss/install/install.h"
@@ -30,11 +31,6 @@ static void request_status(const struct cli *cli, const struct install *in, stru
 	(void)curl_easy_setopt(call->easy, CURLOPT_CONNECT_TO, &routes);
 	call_end(call, curl_easy_perform(call->easy));
 	(void)curl_easy_setopt(call->easy, CURLOPT_CONNECT_TO, NULL);
-}
-
-static int is_https(const char *url)
-{
-	return strncmp(url, "https://", strlen("https://")) == 0;
 }
 
 /* The responding scheduler lists itself first. */
@@ -108,7 +104,7 @@ static int has_foreign_leader(const struct cli *cli, const char *leader, char re
 	int is_foreign = 0;
 
 	snprintf(url, sizeof url, "%s/api/v2/cluster", leader);
-	if (is_https(leader) && call_begin(cli, &call, "GET", "/cluster", CALL_JSON, NULL) == 0 &&
+	if (url_is_tls(leader) && call_begin(cli, &call, "GET", "/cluster", CALL_JSON, NULL) == 0 &&
 	    curl_easy_setopt(call.easy, CURLOPT_URL, url) == CURLE_OK) {
 		call_end(&call, curl_easy_perform(call.easy));
 		is_foreign = call.result == CURLE_PEER_FAILED_VERIFICATION || call.status == HTTP_UNAUTHORIZED;
@@ -144,16 +140,6 @@ static int check_leader(const struct cli *cli, const struct system_unit_start *s
 	return -1;
 }
 
-static int is_listed(const char *list, const char *url)
-{
-	for (size_t len; *list; list += len + strspn(list + len, ", ")) {
-		len = strcspn(list, ", ");
-		if (strncmp(list, url, strlen(url)) == 0 && strlen(url) + strspn(list + strlen(url), "/") == len)
-			return 1;
-	}
-	return 0;
-}
-
 /* No address is removed: its scheduler may only be down, and dtss cluster status compares the stores of all that are listed. */
 static int record_members(const struct install *in, const json_t *members)
 {
@@ -168,9 +154,9 @@ static int record_members(const struct install *in, const json_t *members)
 	len = old_len = strlen(list);
 	json_array_foreach (members, i, member) {
 		const char *url = task_text(member, "url");
-		const int is_other = i > 0 && is_https(url);
+		const int is_other = i > 0 && url_is_tls(url);
 
-		if (is_other && !is_listed(list, url) && len + strlen(url) + sizeof ",\n" < sizeof list)
+		if (is_other && !url_is_listed(url, list) && len + strlen(url) + sizeof ",\n" < sizeof list)
 			len += (size_t)snprintf(list + len, sizeof list - len, ",%s", url);
 	}
 	if (len == old_len)

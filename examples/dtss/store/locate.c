@@ -8,6 +8,7 @@
 #include "common/saved.h"
 #include "common/store_address.h"
 #include "common/text_file.h"
+#include "common/url.h"
 #include "dtss/home/home.h"
 #include "dtss/up/chosen.h"
 #include "dtss/up/up.h"
@@ -42,7 +43,7 @@ static int refuse_address(const char *source, const char *address)
 	if (store_has_replica(address))
 		return refuse_replicated(source);
 	say("%s is %s, but dtss store works on the store's file; run it on the scheduler's machine with --path FILE",
-	    source, address);
+	    source, url_for_message(address));
 	return -1;
 }
 

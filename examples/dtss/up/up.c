@@ -12,6 +12,7 @@
 #include <dtss.h>
 #include "common/descriptors.h"
 #include "common/packed.h"
+#include "common/url.h"
 #include "dtss/client/address.h"
 #include "dtss/client/again.h"
 #include "dtss/client/members.h"
@@ -84,9 +85,11 @@ static int port_reserve(unsigned port)
 unsigned up_port(const char *before, unsigned first)
 {
 	unsigned port = 0;
+	struct url url;
 
-	if (sscanf(before, "http://" HOST ":%5u", &port) == 1 && port > 0 && (first == 0 || port_reserve(port)) &&
-	    port_is_free(port))
+	if (url_parse(&url, before, strlen(before)) == 0 && !url.is_tls && strcmp(url.host, HOST) == 0)
+		port = (unsigned)strtoul(url.port, NULL, 10);
+	if (port > 0 && (first == 0 || port_reserve(port)) && port_is_free(port))
 		return port;
 	for (port = first; port < first + PORT_COUNT; port++)
 		if ((first == 0 || port_reserve(port)) && port_is_free(port))
@@ -609,7 +612,8 @@ int command_up(struct cli *cli)
 	free(before);
 	home_close(&home);
 	if (rc == 0 && url && url[0] && cli->url && strcmp(url, cli->url) != 0 && fflush(stdout) == 0)
-		say("DTSS_URL is set, so other commands will connect to %s; unset it to use this scheduler", url);
+		say("DTSS_URL is set, so other commands will connect to %s; unset it to use this scheduler",
+		    url_for_message(url));
 	return rc == 0 ? CLI_OK : CLI_FAILED;
 }
 
