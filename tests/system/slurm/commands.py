@@ -142,6 +142,12 @@ grep -ac '100%41' "$0" >&2; command -v squeue >&2; umask >&2; echo "${DTSS_SLURM
     assert "a b;" in lab.scheduler.dtss("ls")
 
 
+def test_a_script_with_lf_line_endings_keeps_a_cr_and_any_other_byte(lab):
+    (lab.path / "job.sh").write_bytes(b"#!/bin/sh\ncat >data <<END\na\r\nEND\nexit\n\xff\xfe\r\x8b")
+    lab.shell("sbatch -W <job.sh")
+    assert (lab.path / "data").read_bytes() == b"a\r\n"
+
+
 def test_a_login_shell_finds_the_commands(lab):
     lab.write(".bash_profile", "PATH=/usr/bin:/bin")
     lab.write("job.sh", "#!/bin/bash -l\nsrun echo 'a  b'")
