@@ -21,7 +21,7 @@ static int inputs_is_json(const char *bytes, size_t len, unsigned flags)
 {
 	const unsigned check_flags = flags & INPUTS_ALLOW_NONFINITE ? JSON_CHECK_ALLOW_NONFINITE : 0;
 	const size_t depth_max = len / 2; /* Each level has two brackets. */
-	struct json_span rest = { bytes, bytes + len };
+	struct json_span rest = json_span_of(bytes, len);
 	char *const stack = malloc(depth_max + 1);
 	int is_json;
 
@@ -157,13 +157,12 @@ static int inputs_build(struct inputs_output *out, struct json_span rest, const 
 int inputs_insert(const char *payload, size_t len, const struct inputs_result *results, size_t count, unsigned flags,
 		  char **ret_payload, size_t *ret_len)
 {
-	const char *const start = len > 0 ? payload : "";
 	struct inputs_output out = { .bytes = malloc(len + 1), .cap = len + 1 };
 	int rc;
 
 	if (out.bytes == NULL)
 		return DTSS_E_NOMEM;
-	rc = inputs_build(&out, (struct json_span){ start, start + len }, results, count, flags);
+	rc = inputs_build(&out, json_span_of(payload, len), results, count, flags);
 	if (rc != 0) {
 		free(out.bytes);
 		return rc;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtssd/http/server.h"
 
+#include <dtss/private/inputs.h>
 #include <dtss/run.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,7 +13,6 @@
 #include "common/task_spec.h"
 #include "dtssd/api/api_outcome.h"
 #include "dtssd/api/damage.h"
-#include "dtssd/api/result_zone.h"
 #include "dtssd/relay/proxy.h"
 #include "dtssd/files/api_files.h"
 
@@ -206,6 +206,20 @@ static void page_next(struct exchange *x)
 	look->index = page->indices[page->done++];
 	look->has_failed_try = 0;
 	visit(x, look->must_exist = look->newest_array, look_for_index);
+}
+
+/* Readers expect times in the format of RFC 3339; see "Time zones" in dtss_results(7). bytes may be NULL if len is 0. */
+static void result_add_without_zones(struct text *text, const char *bytes, size_t len)
+{
+	const size_t start = text->len;
+
+	text_add(text, len > 0 ? bytes : "", len);
+	if (text->failed || len == 0)
+		return;
+	if (inputs_remove_zones(text->bytes + start, &len) == 0)
+		text->len = start + len;
+	else
+		text_fail(text);
 }
 
 static void page_add(struct look *look, const void *bytes, size_t len)

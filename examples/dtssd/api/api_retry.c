@@ -110,7 +110,7 @@ struct change {
 	struct arguments_edit edit;
 	struct json_reader reader;
 	json_t *body, *args;
-	const char *args_text; /* in the request's body */
+	struct json_span args_text; /* in the request's body */
 };
 
 static const char *const steps_names[] = { [DTSS_STEPS_KEEP] = "keep", [DTSS_STEPS_REPEAT] = "repeat" };
@@ -211,7 +211,7 @@ void api_task_retry_with(struct exchange *x)
 		return;
 	c->body = json_read_text(&c->reader, x->body ? x->body : "", x->body_len);
 	c->args = json_incref(json_object_get(c->body, "args")); /* json_read() would remove a null. */
-	c->args_text = job_member_text(c->body, x->body, "args");
+	c->args_text = job_member_text(c->body, json_span_of(x->body, x->body_len), "args");
 	if (!c->body || json_read(&c->reader, c->body, &api_retry_change, c) != 0)
 		reply_problem(x, &c->reader.problem);
 	else if (c->args && c->set_count > 0)

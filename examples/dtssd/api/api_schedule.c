@@ -261,7 +261,7 @@ static int read_description(struct put *put)
 }
 
 /* Takes the handlers and their arguments out of the body, which was parsed from text. Returns 0, or -1 with a problem. */
-static int read_jobs(struct put *put, const char *text)
+static int read_jobs(struct put *put, struct json_span text)
 {
 	const int is_workflow = !json_object_get(put->body, "task");
 	const char *name = is_workflow ? "tasks" : "task";
@@ -381,7 +381,7 @@ void api_schedules_put(struct exchange *x)
 		return;
 	put->verb = query.dry_run ? DTSS_SCHEDULE_CHECK : query.is_new ? DTSS_SCHEDULE_ADD : DTSS_SCHEDULE_PUT;
 	put->body = json_read_text(&put->reader, x->body ? x->body : "", x->body_len);
-	if (!put->body || read_description(put) != 0 || read_jobs(put, x->body) != 0)
+	if (!put->body || read_description(put) != 0 || read_jobs(put, json_span_of(x->body, x->body_len)) != 0)
 		reply_problem(x, &put->reader.problem);
 	else if (!query.is_new &&
 		 (json_schedule_lacks_command(put->body) || !json_object_get(put->body, "expect_ms") ||

@@ -318,7 +318,8 @@ static void submit_all(struct exchange *x, struct json_reader *r, json_t *whole,
 	if (submitter_read(x, &request.submitter) != 0 || affinity_read(x, &affinity) != 0)
 		return;
 	specs = json_reader_alloc(r, count, sizeof *specs);
-	if (!specs || job_read_tasks(r, x->body, whole, body, exchange_header(x, TRACE_HEADER), specs) != 0) {
+	if (!specs || job_read_tasks(r, json_span_of(x->body, x->body_len), whole, body,
+				     exchange_header(x, TRACE_HEADER), specs) != 0) {
 		reply_problem(x, &r->problem);
 		return;
 	}
@@ -366,7 +367,7 @@ static void line_begin(struct exchange *x, struct submit *s, size_t index, const
 	int rc = r.problem.code;
 
 	if (json_is_object(value))
-		rc = job_read_tasks(&r, line, value, value, exchange_header(x, TRACE_HEADER), &spec);
+		rc = job_read_tasks(&r, json_span_of(line, len), value, value, exchange_header(x, TRACE_HEADER), &spec);
 	else if (value)
 		rc = json_read_task(&r, value, &spec); /* It describes the error. */
 	s->items[index].line = line;

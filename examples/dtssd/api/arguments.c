@@ -8,7 +8,6 @@
 #include "common/packed.h"
 #include "common/utf8.h"
 
-#define BLANKS " \t\r\n"
 #define SIGNATURE_KEPT 48 /* job_tag_fit() keeps at least this many bytes of a signature. */
 
 __attribute__((format(printf, 3, 4))) static int refuse(struct json_reader *r, const char *member, const char *format,
@@ -59,19 +58,16 @@ static int refuse_unset(struct json_reader *r, const char *member)
 		"submit a new job from Python instead");
 }
 
-/* Parses the stored arguments, and copies their text. *ret_old is NULL if the job has none. */
-static int read_old(struct json_reader *r, const struct dtss_task_spec *spec, const char *member, json_t **ret_old,
-		    char **ret_text)
+/* Parses the stored arguments. *ret_old is NULL if the job has none. */
+static int read_old(struct json_reader *r, const struct dtss_task_spec *spec, const char *member, json_t **ret_old)
 {
 	struct json_reader probe = { 0 };
 
 	if (spec->argc > 0 || spec->image)
 		return refuse(r, member, "the task is a command; only the arguments of a function job can be changed");
-	*ret_text = json_reader_alloc(r, spec->payload_len + 1, 1);
-	if (!*ret_text || spec->payload_len == 0)
-		return *ret_text ? 0 : DTSS_E_NOMEM;
-	memcpy(*ret_text, spec->payload, spec->payload_len);
-	*ret_old = json_read_text(&probe, *ret_text, spec->payload_len);
+	if (spec->payload_len == 0)
+		return 0;
+	*ret_old = json_read_text(&probe, spec->payload, spec->payload_len);
 	json_reader_fini(&probe);
 	if (!*ret_old)
 		return refuse(r, member,
@@ -113,7 +109,7 @@ static int add_value(struct json_reader *r, struct text *out, const json_t *old,
 		return 0;
 	}
 	value = json_read_text(&probe, set->value, strlen(set->value));
-	rc = value ? job_compact(r, set->value, &compact) :
+	rc = value ? job_compact(r, json_span_of(set->value, strlen(set->value)), &compact) :
 		     refuse(r, "set",
 			    "argument %.64s is not a string, so its new value must be JSON, "
 			    "such as 5, true, null, [1,2] or \"text\" with its quotes",
@@ -128,29 +124,29 @@ static int add_value(struct json_reader *r, struct text *out, const json_t *old,
 }
 
 /* jansson keeps the members in the order of the text. */
-static int splice_members(struct json_reader *r, struct text *out, json_t *old, const char *text,
+static int splice_members(struct json_reader *r, struct text *out, json_t *old, struct json_span text,
 			  const struct dtss_pair *set, size_t count, int has_marks)
 {
-	const char *end = strchr(text, '{'), *name;
+	struct json_span members = job_inside(text, '{');
+	const char *name;
 	json_t *value;
 	int rc = 0;
 
 	json_object_foreach (old, name, value) {
-		const char *start = job_value_end(end + 1) + 1;
+		struct json_span value_text;
 		size_t i = 0;
 
-		start += strspn(start, BLANKS);
-		end = job_value_end(start);
+		(void)job_next_item(&members); /* the name */
+		value_text = job_next_item(&members);
 		while (i < count && strcmp(set[i].name, name) != 0)
 			i++;
 		if (i == count || rc != 0)
 			continue;
-		text_add(out, text, (size_t)(start - text));
+		text_add(out, text.at, (size_t)(value_text.at - text.at));
 		rc = add_value(r, out, value, &set[i], has_marks);
-		for (text = end; strchr(BLANKS, text[-1]);)
-			text--;
+		text.at = value_text.end;
 	}
-	text_add(out, text, strlen(text));
+	text_add(out, text.at, json_span_len(text));
 	return rc;
 }
 
@@ -159,8 +155,8 @@ int arguments_set(struct json_reader *r, const struct dtss_task_spec *spec, cons
 {
 	struct text out = { 0 };
 	json_t *old = NULL;
-	char *text, *payload;
-	int rc = read_old(r, spec, "set", &old, &text);
+	char *payload;
+	int rc = read_old(r, spec, "set", &old);
 
 	if (rc == 0 && !json_is_object(old))
 		rc = refuse(r, "set", "the job's arguments have no names, so they can only be replaced as a whole");
@@ -170,7 +166,8 @@ int arguments_set(struct json_reader *r, const struct dtss_task_spec *spec, cons
 			rc = refuse_names(r, old, "set", "there is no argument ", set[i].name);
 	}
 	if (rc == 0)
-		rc = splice_members(r, &out, old, text, set, count, has_unset_fields(spec));
+		rc = splice_members(r, &out, old, json_span_of(spec->payload, spec->payload_len), set, count,
+				    has_unset_fields(spec));
 	payload = rc == 0 && !out.failed ? json_reader_alloc(r, out.len, 1) : NULL;
 	if (payload)
 		ret_edit->payload = (struct job_bytes){ memcpy(payload, out.bytes, out.len), out.len };
@@ -181,13 +178,12 @@ int arguments_set(struct json_reader *r, const struct dtss_task_spec *spec, cons
 	return rc;
 }
 
-int arguments_replace(struct json_reader *r, const struct dtss_task_spec *spec, json_t *args, const char *text,
+int arguments_replace(struct json_reader *r, const struct dtss_task_spec *spec, json_t *args, struct json_span text,
 		      struct arguments_edit *ret_edit)
 {
 	json_t *old = NULL, *value;
 	const char *name;
-	char *old_text;
-	int rc = read_old(r, spec, "args", &old, &old_text);
+	int rc = read_old(r, spec, "args", &old);
 	int has_same_names = json_is_object(args) && json_object_size(args) == json_object_size(old);
 
 	json_object_foreach (args, name, value) {

@@ -15,7 +15,7 @@ struct arguments_edit {
 int arguments_set(struct json_reader *r, const struct dtss_task_spec *spec, const struct dtss_pair *set, size_t count,
 		  struct arguments_edit *ret_edit);
 /* Replaces all arguments with args, which was parsed from text. */
-int arguments_replace(struct json_reader *r, const struct dtss_task_spec *spec, json_t *args, const char *text,
+int arguments_replace(struct json_reader *r, const struct dtss_task_spec *spec, json_t *args, struct json_span text,
 		      struct arguments_edit *ret_edit);
 /* Returns 1 if the payload is JSON with this value, as far as a client that rounds large numbers can tell. */
 int arguments_equal(const struct dtss_task_spec *spec, const json_t *args);

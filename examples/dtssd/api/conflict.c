@@ -93,7 +93,7 @@ void conflict_field(const char *text, size_t len, size_t position, const struct 
 	struct dtss_task_spec *specs = body && position < count ? json_reader_alloc(&r, count, sizeof *specs) : NULL;
 
 	field[0] = '\0';
-	if (specs && job_read_tasks(&r, text, whole, body, NULL, specs) == 0)
+	if (specs && job_read_tasks(&r, json_span_of(text, len), whole, body, NULL, specs) == 0)
 		compare(specs[position], stored, field);
 	json_reader_fini(&r);
 	json_decref(whole);

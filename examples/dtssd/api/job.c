@@ -8,7 +8,6 @@
 #include "common/bundle/manifest.h"
 
 /* A job is rewritten as an ordinary task with a name and a stand-in command, and gets its payload after that task was read. */
-#define BLANKS " \t\r\n"
 #define TAG_DIGEST_LEN 10
 
 struct job {
@@ -17,60 +16,46 @@ struct job {
 	struct job_bytes payload;
 };
 
-/* ---- the text of args, which jansson would round. It has validated the text, so these scans stay within it. ---- */
+/* ---- the text of args, which jansson would round ---- */
 
-/* Returns the end of the string, or of the single character, at text. */
-static const char *token_end(const char *at)
+struct json_span job_inside(struct json_span text, char bracket)
 {
-	if (*at == '"')
-		for (at++; *at != '"'; at++)
-			at += *at == '\\';
-	return at + 1;
+	text.at = (const char *)memchr(text.at, bracket, json_span_len(text)) + 1;
+	return text;
 }
 
-const char *job_value_end(const char *at)
+struct json_span job_next_item(struct json_span *rest)
 {
-	for (int depth = 0; depth > 0 || !strchr(",:]}", *at); at = token_end(at))
-		depth += (*at == '[' || *at == '{') - (*at == ']' || *at == '}');
-	return at;
-}
+	const struct json_span item = json_next_value(rest);
 
-/* Returns 1 if the string at text is the name, which has only letters. They may be written as \u0061. */
-static int spells_name(const char *at, const char *name)
-{
-	char digits[5] = "";
-
-	for (at = strchr(at, '"') + 1; *name; name++) {
-		const int is_escape = at[0] == '\\' && at[1] == 'u';
-
-		if ((is_escape ? strtol(memcpy(digits, at + 2, 4), NULL, 16) : *at) != *name)
-			return 0;
-		at += is_escape ? strlen("\\u0061") : 1;
-	}
-	return *at == '"';
+	(void)json_next_token(rest);
+	return item;
 }
 
 /* The text may have more members than the object, because json_read() removes nulls. */
-const char *job_member_text(json_t *object, const char *text, const char *name)
+struct json_span job_member_text(json_t *object, struct json_span text, const char *name)
 {
-	const char *at = json_object_get(object, name) ? strchr(text, '{') : NULL;
+	const size_t len = strlen(name);
 
-	while (at && !spells_name(at, name))
-		at = job_value_end(job_value_end(at + 1) + 1);
-	return at ? job_value_end(at + 1) + 1 : NULL;
+	if (!json_object_get(object, name))
+		return (struct json_span){ 0 };
+	for (text = job_inside(text, '{'); text.at < text.end; (void)job_next_item(&text))
+		if (json_token_equals(job_next_item(&text), name, len))
+			return json_next_value(&text);
+	return (struct json_span){ 0 };
 }
 
 /* Workers expect compact JSON, and an idempotency key must not depend on the layout. */
-int job_compact(struct json_reader *r, const char *at, struct job_bytes *bytes)
+int job_compact(struct json_reader *r, struct json_span text, struct job_bytes *bytes)
 {
-	const char *end = job_value_end(at);
-	char *payload = json_reader_alloc(r, (size_t)(end - at), 1);
+	char *payload = json_reader_alloc(r, json_span_len(text), 1);
 
 	bytes->data = payload;
-	for (const char *next; payload && (at += strspn(at, BLANKS)) < end; at = next) {
-		next = token_end(at);
-		memcpy(payload + bytes->len, at, (size_t)(next - at));
-		bytes->len += (size_t)(next - at);
+	while (payload && text.at < text.end) {
+		const struct json_span token = json_next_token(&text);
+
+		memcpy(payload + bytes->len, token.at, json_span_len(token));
+		bytes->len += json_span_len(token);
 	}
 	return payload ? 0 : DTSS_E_NOMEM;
 }
@@ -224,9 +209,9 @@ static int job_check(struct json_reader *r, const json_t *task, const struct job
 	return 0;
 }
 
-static int job_rewrite(struct json_reader *r, json_t *task, const char *text, struct job *job)
+static int job_rewrite(struct json_reader *r, json_t *task, struct json_span text, struct job *job)
 {
-	const char *args = job_member_text(task, text, "args");
+	struct json_span args = job_member_text(task, text, "args");
 	const struct json_field *field;
 	int rc = 0;
 
@@ -240,8 +225,8 @@ static int job_rewrite(struct json_reader *r, json_t *task, const char *text, st
 	if (rc != 0 || (rc = job_check(r, task, job)) != 0)
 		return rc;
 	if (job->python && !is_given(task, "args"))
-		args = "{},";
-	if (job->handler && (job->base64 || args))
+		args = json_span_of("{}", strlen("{}"));
+	if (job->handler && (job->base64 || args.at))
 		rc = job->base64 ? job_decode(r, "args_base64", job->base64, &job->payload) :
 				   job_compact(r, args, &job->payload);
 	if (rc == 0 && job->payload.len > DTSS_PAYLOAD_LEN_MAX)
@@ -270,20 +255,20 @@ static int is_traceparent(const char *text)
 	       strspn(text + 36, "0") < 16;
 }
 
-struct job *job_take_tasks(struct json_reader *r, const char *text, json_t *tasks, const char *traceparent)
+struct job *job_take_tasks(struct json_reader *r, struct json_span text, json_t *tasks, const char *traceparent)
 {
 	const int is_array = json_is_array(tasks), is_traced = is_traceparent(traceparent);
 	const size_t count = is_array ? json_array_size(tasks) : 1;
 	struct job *jobs = json_reader_alloc(r, count, sizeof *jobs);
 	int rc = jobs ? 0 : DTSS_E_NOMEM;
 
+	if (is_array)
+		text = job_inside(text, '[');
 	for (size_t i = 0; rc == 0 && i < count; i++) {
 		json_t *task = is_array ? json_array_get(tasks, i) : tasks;
 		const size_t mark = is_array ? json_path_push(r, "", (long)i) : 0;
 
-		if (is_array)
-			text = (i == 0 ? strchr(text, '[') : job_value_end(text)) + 1;
-		rc = job_rewrite(r, task, text, &jobs[i]);
+		rc = job_rewrite(r, task, is_array ? job_next_item(&text) : text, &jobs[i]);
 		if (rc == 0 && is_traced && json_is_object(task) && add_header(task, TRACE_HEADER, traceparent) != 0)
 			rc = job_nomem(r);
 		if (is_array)
@@ -304,10 +289,10 @@ void job_give_payloads(const struct job *jobs, struct dtss_task_spec *specs, siz
 	}
 }
 
-int job_read_tasks(struct json_reader *r, const char *text, json_t *body, json_t *tasks, const char *traceparent,
+int job_read_tasks(struct json_reader *r, struct json_span text, json_t *body, json_t *tasks, const char *traceparent,
 		   struct dtss_task_spec *specs)
 {
-	const char *tasks_text = tasks == body ? text : job_member_text(body, text, "tasks");
+	const struct json_span tasks_text = tasks == body ? text : job_member_text(body, text, "tasks");
 	const struct job *jobs = job_take_tasks(r, tasks_text, tasks, traceparent);
 	int rc;
 

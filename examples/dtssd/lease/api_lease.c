@@ -172,23 +172,23 @@ static int act(struct exchange *x, const struct body *b, uint32_t wanted, struct
 }
 
 /* text is that of the object. */
-static int result_take(struct parsed *in, json_t *object, const char *text, struct body *body)
+static int result_take(struct parsed *in, json_t *object, struct json_span text, struct body *body)
 {
-	const char *result = job_member_text(object, text, "result");
+	const struct json_span result = job_member_text(object, text, "result");
 	int rc = 0;
 
-	if (body->result_base64 && result && !json_is_null(json_object_get(object, "result")))
+	if (body->result_base64 && result.at && !json_is_null(json_object_get(object, "result")))
 		return refuse(in, "result_base64", "none, because result is given");
 	if (body->result_base64)
 		rc = job_decode(&in->reader, "result_base64", body->result_base64, &body->result);
-	else if (result)
+	else if (result.at)
 		rc = job_compact(&in->reader, result, &body->result);
 	return rc == 0 && body->result.len > DTSS_RESULT_LEN_MAX ? refuse(in, "result", "at most 2 MiB") : rc;
 }
 
 static int complete_step(struct exchange *x, struct parsed *in)
 {
-	const int rc = result_take(in, in->json, x->body, &in->body);
+	const int rc = result_take(in, in->json, json_span_of(x->body, x->body_len), &in->body);
 
 	return rc != 0 ? rc :
 			 act(x, &in->body, DTSS_REASON_SUCCEEDED, in->body.result, &(struct dtss_attempt_facts){ 0 });
@@ -322,14 +322,15 @@ static int profile_take(struct exchange *x, struct parsed *in, struct text *tags
 
 static int completions_take(struct exchange *x, struct parsed *in)
 {
-	const char *text = job_member_text(in->json, x->body, "complete");
+	struct json_span text = job_member_text(in->json, json_span_of(x->body, x->body_len), "complete");
 	int rc = in->body.complete_count > LEASES_MAX ? refuse(in, "complete", "at most 1,000 leases") : 0;
 
+	if (in->body.complete_count > 0)
+		text = job_inside(text, '[');
 	for (size_t i = 0; rc == 0 && i < in->body.complete_count; i++) {
 		(void)json_path_push(&in->reader, "complete", -1);
 		(void)json_path_push(&in->reader, "", (long)i);
-		text = (i == 0 ? strchr(text, '[') : job_value_end(text)) + 1;
-		rc = result_take(in, json_array_get(json_object_get(in->json, "complete"), i), text,
+		rc = result_take(in, json_array_get(json_object_get(in->json, "complete"), i), job_next_item(&text),
 				 &in->body.complete[i]);
 		json_path_pop(&in->reader, 0);
 	}

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtssd/lease/delivery.h"
 
+#include <dtss/private/inputs.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -8,13 +9,11 @@
 #include "common/packed.h"
 #include "dtssd/api/job.h"
 #include "dtssd/api/lease_text.h"
-#include "dtssd/api/splice.h"
 #include "dtssd/auth/auth.h"
 #include "dtssd/http/relay.h"
 
 #define RESPONSE_MAX 67108864
-#define ENCODED_CHUNK 768      /* a multiple of 3, so that only the last chunk is padded */
-#define REFERENCE "{\"$job\":" /* In the payload of a task with the tag dtss:inputs, an ID and a brace follow. */
+#define ENCODED_CHUNK 768 /* a multiple of 3, so that only the last chunk is padded */
 
 struct value {
 	struct text text;
@@ -171,22 +170,13 @@ const struct json_shape api_lease = { JSON_SHAPE("Lease", lease_fields, struct l
 
 /* ---- inputs ---- */
 
-/* Returns the next reference in the payload from *at on, and moves *at behind it; or returns NULL. */
-static const char *reference_next(const struct dtss_task_spec *spec, const char **at, uint64_t *ret_id)
+/* As inputs_next_reference(). Only a task with the tag dtss:inputs has references. */
+static int reference_next(const struct dtss_task_spec *spec, size_t *at, uint64_t *ret_id)
 {
-	const char *end = (const char *)spec->payload + spec->payload_len, *found;
-	size_t tag = 0;
-
-	while (tag < spec->tag_count && strcmp(spec->tags[tag], "dtss:inputs") != 0)
-		tag++;
-	while (tag < spec->tag_count && (found = memmem(*at, (size_t)(end - *at), REFERENCE, strlen(REFERENCE)))) {
-		*ret_id = 0;
-		for (*at = found + strlen(REFERENCE); *at < end && **at >= '0' && **at <= '9'; ++*at)
-			*ret_id = *ret_id * 10 + (uint64_t)(**at - '0');
-		if (*ret_id && *at < end && *(*at)++ == '}')
-			return found;
-	}
-	return NULL;
+	for (size_t i = 0; i < spec->tag_count; i++)
+		if (strcmp(spec->tags[i], "dtss:inputs") == 0)
+			return inputs_next_reference(spec->payload, spec->payload_len, at, ret_id);
+	return 0;
 }
 
 static struct input *input_find(const struct delivery *d, uint64_t id, size_t count)
@@ -200,7 +190,7 @@ static struct input *input_find(const struct delivery *d, uint64_t id, size_t co
 /* After the retry of a dependency, the payload still refers to the first try. */
 static void inputs_list(struct delivery *d, const struct dtss_task_spec *spec)
 {
-	const char *at = spec->payload;
+	size_t at = 0;
 	uint64_t id;
 
 	if (!(d->inputs = calloc(2 * spec->after_count + 1, sizeof *d->inputs))) {
@@ -209,7 +199,7 @@ static void inputs_list(struct delivery *d, const struct dtss_task_spec *spec)
 	}
 	for (; d->input_count < spec->after_count; d->input_count++)
 		d->inputs[d->input_count].id = spec->after[d->input_count].task.v;
-	while (!d->failure && at && reference_next(spec, &at, &id)) {
+	while (!d->failure && reference_next(spec, &at, &id)) {
 		if (!input_find(d, id, d->input_count))
 			d->inputs[d->input_count++].id = id;
 		if (d->input_count > 2 * spec->after_count)
@@ -281,52 +271,69 @@ static const char *header_of(const struct dtss_task_spec *spec, const char *name
 	return NULL;
 }
 
-/* A task that only waits for a dependency does not need its result, so only the references count. */
-static int has_lost_input(const struct delivery *d, const struct dtss_task_spec *spec)
+/* Adds the arguments, after the defaults of a Python declaration, which are an object too. */
+static void args_add(struct text *args, const struct dtss_task_spec *spec, const char *payload, size_t len)
 {
-	const char *at = spec->payload;
-	uint64_t id;
+	const char *defaults = header_of(spec, "dtss-defaults");
 
-	while (at && reference_next(spec, &at, &id)) {
-		const struct text *result = &input_find(d, id, d->input_count)->result.text;
-
-		if (result->len > 1 && packed_result_is_lost(result->bytes, result->len - 1))
-			return 1;
+	if (len == 0) {
+		text_add(args, "null", strlen("null"));
+	} else if (defaults && strlen(defaults) > 2 && len > 1 && payload[0] == '{') {
+		text_add(args, defaults, strlen(defaults) - 1);
+		text_add(args, ",", payload[1] != '}');
+		text_add(args, payload + 1, len - 1);
+	} else {
+		text_add(args, payload, len);
 	}
-	return 0;
 }
 
-/* Adds the defaults of a Python declaration, which are an object too, and replaces the references. */
-static void args_resolve(const struct delivery *d, const struct dtss_task_spec *spec, struct text *args)
+/*
+ * Stores the result for each reference, and returns 0 if one of them is lost. A task that only waits for a dependency does not
+ * need its result, so only the references count.
+ */
+static int results_list(const struct delivery *d, const struct dtss_task_spec *spec, struct inputs_result *results)
 {
-	const char *from = spec->payload, *at = from, *found, *defaults = header_of(spec, "dtss-defaults");
 	uint64_t id;
-	int is_json;
 
-	if (spec->payload_len == 0) {
-		text_add(args, "null", strlen("null"));
-		return;
-	}
-	if ((is_json = d->input_count > 0 ? splice_is_json(from, spec->payload_len) : 0) < 0)
-		text_fail(args);
-	if (defaults && strlen(defaults) > 2 && spec->payload_len > 1 && *from == '{') {
-		text_add(args, defaults, strlen(defaults) - 1);
-		at = ++from;
-		text_add(args, ",", *from != '}');
-	}
-	for (; args->len <= RESPONSE_MAX && (found = reference_next(spec, &at, &id)); from = at) {
-		const struct text *result = &input_find(d, id, d->input_count)->result.text;
-		const int is_whole_payload = (size_t)(at - found) == spec->payload_len;
+	for (size_t at = 0; reference_next(spec, &at, &id); results++) {
+		const struct value *result = &input_find(d, id, d->input_count)->result;
 
-		text_add(args, from, (size_t)(found - from));
-		if (result->len <= 1)
-			text_add(args, "null", strlen("null"));
-		else if (is_json && !is_whole_payload)
-			splice_value(args, result->bytes, result->len - 1);
-		else
-			text_add(args, result->bytes, result->len - 1);
+		*results = (struct inputs_result){ result->text.bytes, result->is_present ? result->text.len - 1 : 0 };
+		if (results->len > 0 && packed_result_is_lost(results->bytes, results->len))
+			return 0;
 	}
-	text_add(args, from, spec->payload_len - (size_t)(from - (const char *)spec->payload));
+	return 1;
+}
+
+/* Adds the arguments with results in place of their references. Returns NULL, or the failure of the attempt. */
+static const struct dtss_attempt_facts *args_resolve(const struct delivery *d, const struct dtss_task_spec *spec,
+						     struct text *args)
+{
+	struct inputs_result *results;
+	size_t count = 0, len;
+	char *payload;
+	uint64_t id;
+	int rc;
+
+	for (size_t at = 0; reference_next(spec, &at, &id);)
+		count++;
+	if (count == 0) {
+		args_add(args, spec, spec->payload, spec->payload_len);
+		return NULL;
+	}
+	if (!(results = calloc(count, sizeof *results)))
+		return &unreadable;
+	if (!results_list(d, spec, results)) {
+		free(results);
+		return &lost_input;
+	}
+	rc = inputs_insert(spec->payload, spec->payload_len, results, count, 0, &payload, &len);
+	free(results);
+	if (rc != 0)
+		return rc == DTSS_E_TOO_BIG ? &too_big : &unreadable;
+	args_add(args, spec, payload, len);
+	free(payload);
+	return NULL;
 }
 
 static void lease_write(struct delivery *d, const struct grant *g)
@@ -347,11 +354,11 @@ static void lease_write(struct delivery *d, const struct grant *g)
 	view.env_count = spec->env_count;
 	view.token = g->token;
 	view.traceparent = header_of(spec, TRACE_HEADER);
-	args_resolve(d, spec, &view.args.text);
-	if (value_close(&view.args, d->x))
-		json_write(&d->leases, &api_lease, &view);
-	else
+	d->failure = args_resolve(d, spec, &view.args.text);
+	if (!d->failure && !value_close(&view.args, d->x))
 		d->failure = &unreadable;
+	if (!d->failure)
+		json_write(&d->leases, &api_lease, &view);
 	if (d->leases.len > RESPONSE_MAX) {
 		d->leases.len = before;
 		d->failure = before ? &grant_undelivered : &too_big;
@@ -369,8 +376,6 @@ void delivery_run(struct delivery *d)
 				return;
 			d->failure = &unreadable;
 		}
-		if (!d->failure && has_lost_input(d, g->spec))
-			d->failure = &lost_input;
 		if (!d->failure)
 			lease_write(d, g);
 		if (d->failure) {

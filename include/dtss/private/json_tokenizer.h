@@ -27,6 +27,15 @@ enum json_check_flags {
 	JSON_CHECK_SURROGATES = 2       /* Escaped surrogates must form pairs. */
 };
 
+/* text may be NULL if len is 0. */
+static inline struct json_span json_span_of(const void *text, size_t len)
+{
+	const char *const at = len > 0 ? (const char *)text : "";
+	const struct json_span span = { at, at + len };
+
+	return span;
+}
+
 static inline size_t json_span_len(struct json_span span)
 {
 	return (size_t)(span.end - span.at);

@@ -135,10 +135,10 @@ static void items_lines(struct items *p)
 
 size_t items_parse(const uint8_t *result, size_t len, int options, uint8_t *out)
 {
-	const char *const text = len > 0 ? (const char *)result : "";
 	char *const first = (char *)out + 1;
-	struct items p = { { text + utf8_mark_len(text, len), text + len }, first, first, 0, VERDICT_ITEMS, 0 }, json;
+	struct items p = { json_span_of(result, len), first, first, 0, VERDICT_ITEMS, 0 }, json;
 
+	p.rest.at += utf8_mark_len(p.rest.at, len);
 	json = p;
 	if (items_json(&json))
 		p = json;
