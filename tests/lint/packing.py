@@ -9,7 +9,7 @@ MODULES = re.compile(r"lib/codec/(packed/|outcome\.h)"
 # Released constants are only defined in these files. The simulator's checker shares no code with the library.
 EXEMPT = re.compile(r"^include/dtss/|/declared\.go$|^lib/sim/|/tests/|_test\.go$|^examples/python/\w+\.py$")
 STRING = r'''"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'|`[^`]*`'''
-C_SKIPPED = r"/\*.*?\*/|//[^\n]*|namespace packed\b.*?\} /\* namespace packed \*/"
+C_SKIPPED = r"/\*.*?\*/|//[^\n]*"
 
 # Each rule has samples that it must report, so that a change to this file cannot disable it unnoticed.
 RULES = [
