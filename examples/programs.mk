@@ -75,7 +75,7 @@ include examples/dtssd/ui/ui.mk $(if $(portable),,examples/dtss-agent/container/
 dtss_for_linux := $(addprefix examples/dtss/,home/service_end.c workflow/rehearse.c workflow/stage%.c workflow/stage.c)
 left_out_dtss := $(if $(portable),$(dtss_for_linux),examples/dtss/linux_absent.c)
 left_out_common += examples/common/$(if $(portable),owner.c,os/owner_absent.c)
-left_out_common += $(if $(strip $(call missing,libcurl)),$(addprefix examples/common/,admin_socket_find.c url.c))
+left_out_common += $(if $(strip $(call missing,libcurl)),$(addprefix examples/common/address/,admin_socket_find.c url.c))
 $(BUILD)/common.a: $(call objects,$(filter-out $(left_out_common),$(call under,examples/common,*.c)))
 
 define program_rules

@@ -5,12 +5,12 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "common/link_url.h"
+#include "common/address/link_url.h"
+#include "common/address/url.h"
 #include "common/log.h"
 #include "common/options.h"
 #include "common/saved.h"
 #include "common/units.h"
-#include "common/url.h"
 #include "dtss-agent/base/limits.h"
 #include "dtss-agent/daemon/credentials.h"
 #include "dtss-agent/daemon/daemon.h"

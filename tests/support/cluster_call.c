@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
-#include "common/admin_socket.h"
+#include "common/address/admin_socket.h"
 
 struct reply {
 	char *text;

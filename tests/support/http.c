@@ -11,7 +11,7 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
-#include "common/admin_socket.h"
+#include "common/address/admin_socket.h"
 
 #define CALL_TIMEOUT_MS 20000L
 

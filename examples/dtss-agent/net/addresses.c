@@ -3,7 +3,7 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include "common/url.h"
+#include "common/address/url.h"
 #include "dtss-agent/base/limits.h"
 
 const char *addresses_check(const char *list)

@@ -10,9 +10,9 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+#include "common/address/url.h"
 #include "common/base64.h"
 #include "common/text.h"
-#include "common/url.h"
 #include "dtss-agent/net/addresses.h"
 
 #define PEM_WIDTH 64

@@ -6,9 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-#include "common/link_url.h"
+#include "common/address/link_url.h"
+#include "common/address/url.h"
 #include "common/saved.h"
-#include "common/url.h"
 #include "dtss/client/identity.h"
 #include "dtss/client/members.h"
 #include "dtss/home/home.h"

@@ -2,7 +2,7 @@
 #include "dtss/client/local_admin.h"
 
 #include <string.h>
-#include "common/admin_socket.h"
+#include "common/address/admin_socket.h"
 #include "dtss/client/members.h"
 
 static struct near current;

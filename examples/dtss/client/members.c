@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
-#include "common/url.h"
+#include "common/address/url.h"
 #include "dtss/base/member.h"
 #include "dtss/client/call.h"
 #include "dtss/client/local_admin.h"

@@ -8,8 +8,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "common/address/url.h"
 #include "common/base64.h"
-#include "common/url.h"
 #include "dtss/client/again.h"
 #include "dtss/cluster/setup.h"
 #include "dtss/home/profile.h"

@@ -4,8 +4,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "common/address/url.h"
 #include "common/limits.h"
-#include "common/url.h"
 #include "dtss/client/call.h"
 #include "dtss/client/members.h"
 #include "dtss/view/view.h"

@@ -6,9 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+#include "common/address/url.h"
 #include "common/saved.h"
 #include "common/text_file.h"
-#include "common/url.h"
 #include "dtss/base/cli.h"
 
 void profile_at(struct profile *ret, const char *dir)

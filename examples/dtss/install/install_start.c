@@ -5,8 +5,8 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include "common/address/url.h"
 #include "common/system_unit.h"
-#include "common/url.h"
 #include "dtss/client/address.h"
 #include "dtss/client/call.h"
 #include "dtss/install/install.h"

@@ -4,11 +4,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "common/address/url.h"
 #include "common/conf_line.h"
 #include "common/saved.h"
 #include "common/store_address.h"
 #include "common/text_file.h"
-#include "common/url.h"
 #include "dtss/home/home.h"
 #include "dtss/up/chosen.h"
 #include "dtss/up/up.h"

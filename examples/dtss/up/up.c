@@ -10,9 +10,9 @@
 #include <sys/un.h>
 #include <unistd.h>
 #include <dtss.h>
+#include "common/address/url.h"
 #include "common/descriptors.h"
 #include "common/packed.h"
-#include "common/url.h"
 #include "dtss/client/address.h"
 #include "dtss/client/again.h"
 #include "dtss/client/members.h"

@@ -9,7 +9,7 @@
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "common/admin_socket.h"
+#include "common/address/admin_socket.h"
 #include "common/descriptors.h"
 #include "common/files.h"
 #include "common/log.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
 #include <string.h>
-#include "common/url.h"
+#include "common/address/url.h"
 
 Suite *suite_unit_url(void);
 

@@ -8,7 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include <dtss.h>
-#include "common/admin_socket.h"
+#include "common/address/admin_socket.h"
 #include "common/unix_path.h"
 #include "support/fixture/http.h"
 #include "support/raw.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "common/admin_socket.h"
+#include "common/address/admin_socket.h"
 
 #include <errno.h>
 #include <stdio.h>

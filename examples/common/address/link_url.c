@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "common/link_url.h"
+#include "common/address/link_url.h"
 
 #include <string.h>
 #include "common/text.h"

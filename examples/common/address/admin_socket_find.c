@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 /* The client's side of the admin socket. It is a file of its own because it needs libcurl, and dtssd does not. */
-#include "common/admin_socket.h"
+#include "common/address/admin_socket.h"
 
 #include <string.h>
+#include "common/address/url.h"
 #include "common/files.h"
-#include "common/url.h"
 
 /* The further addresses on which a scheduler may listen if a client reaches it under a loopback name. */
 static const struct {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "common/url.h"
+#include "common/address/url.h"
 
 #include <curl/curl.h>
 #include <stdio.h>
