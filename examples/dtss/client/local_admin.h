@@ -4,7 +4,7 @@
 
 #include "dtss/base/cli.h"
 
-/* A command without a credential uses the admin socket of the current scheduler if it can; see common/admin_socket.h. */
+/* A command without a credential uses the admin socket of the current scheduler if it can; see common/address/admin_socket.h. */
 
 /* Returns the Unix socket for the next request, which may also be that of --path, or NULL for TCP. The result is static. */
 const struct near *local_admin_socket(const struct cli *cli);

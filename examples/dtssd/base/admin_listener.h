@@ -2,7 +2,7 @@
 #ifndef DTSSD_ADMIN_LISTENER_H
 #define DTSSD_ADMIN_LISTENER_H
 
-/* The scheduler's end of the admin socket; see common/admin_socket.h. Each function accepts NULL for a listener. */
+/* The scheduler's end of the admin socket; see common/address/admin_socket.h. Each function accepts NULL for a listener. */
 struct admin_listener;
 
 /* Listens on the socket that belongs to this TCP listener. Returns NULL after it has logged the cause of a failure. */
