@@ -19,6 +19,7 @@ class Proxy:
 
     def __init__(self, target, site=cleanup, host="127.0.0.1"):
         self.target, self.sockets, self.connections = target, [], 0
+        self.is_closed = False
         self.listener = socket.create_server((host, 0))
         self.host, self.port = self.listener.getsockname()
         self.url = f"http://{self.host}:{self.port}"
@@ -56,6 +57,8 @@ class Proxy:
         try:
             sink.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
             while (data := source.recv(self.chunk)) and self.allows(data, client, source is client):
+                if self.is_closed:  # A client whose connection has broken must not get through on another one.
+                    break
                 sink.sendall(data)
             shut_down(sink, socket.SHUT_WR)
         except OSError:
@@ -68,5 +71,6 @@ class Proxy:
             shut_down(end)
 
     def close(self):
+        self.is_closed = True
         shut_down(self.listener)
         self.cut()
