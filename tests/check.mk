@@ -8,7 +8,7 @@ include tests/support/sets/table.mk
 flat_folders := backends/conform faults/torture faults/sim compat/release
 c_folders := unit system/story $(flat_folders)
 c_suites := $(call under,tests/unit tests/system/story,*.c) $(sort $(wildcard $(flat_folders:%=tests/%/*.c)))
-all_suites := $(c_suites) $(filter-out %/sql/test_tx.py,$(call under,tests/system/story,test_*.py))
+all_suites := $(c_suites) $(call under,tests/system/story,test_*.py)
 # An entry of SUITES is a directory (unit/core), a file without .c (unit/base/map), a kind and a name (unit/map), or "all".
 # The folder above a kind may be omitted: story/cli is system/story/cli.
 suite_kind = $(word $(if $(filter tests/unit/%,$(1)),2,3),$(subst /, ,$(1)))

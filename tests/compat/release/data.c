@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * Stored data opens for ever: the current programs read the single files that each release has left in tests/compat/data, and
- * run the work that waits in them. stores.c does the same for the archives of each kind of store and of file storage.
+ * run the work that waits in them. story/old_stores does the same for each kind of store and of file storage.
  */
 #include <check.h>
 #include <stdio.h>

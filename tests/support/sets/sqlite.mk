@@ -4,7 +4,7 @@
 
 .PHONY: check-sqlite
 sqlite_suites := $(call suite_files,unit/store/sqlite unit/store/replicated conform/store conform/store_log story/store/store \
-	story/store_library story/store_snapshots story/store_replicated story/outbox story/outbox_use release/stores)
+	story/store_library story/store_snapshots story/store_replicated story/outbox story/outbox_use story/old_stores)
 $(eval $(call runner_rules,-sqlite,$(sqlite_suites),$(call suite_needs,$(sqlite_suites))))
 
 newest_sqlite := $(abspath $(TOOLS))/sqlite

@@ -53,7 +53,7 @@ def need(*names: str) -> None:
     for name in names:
         if PROBES[name]() if name in PROBES else shutil.which(name):
             continue
-        if name in OPTIONAL:
-            pytest.skip(f"needs {name}")
-        stop = pytest.fail if os.environ.get("CI") else pytest.skip
-        stop(f"needs {name}; run make deps deps-proof")
+        message = f"needs {name}" if name in OPTIONAL else f"needs {name}; run make deps SUITES=ci"
+        if os.environ.get("CI") and name not in OPTIONAL:
+            pytest.fail(message)
+        pytest.skip(message, allow_module_level=True)

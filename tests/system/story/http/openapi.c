@@ -422,7 +422,7 @@ static const char *const but[] = {
 	"OutboxStatus.processed_ref",
 	"OutboxRow.task_id",
 	"OutboxRow.rejected",
-	"OutboxRow.pending", /* these two need PostgreSQL; see story/sql_wrappers */
+	"OutboxRow.pending", /* these two need PostgreSQL; see tests/clients/sql */
 	"OutboxRow.missing",
 	"POST /api/v2/join 201", /* these four need a bearer token; see story/tokens */
 	"JoinRequest.name",

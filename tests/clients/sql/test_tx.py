@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""tx= with psycopg. sql_wrappers.c starts the servers."""
+"""tx= with psycopg, through PgBouncer."""
 import importlib
 import os
 import sqlite3
@@ -9,14 +9,25 @@ from typing import Any, Iterator
 from unittest import mock
 
 import dtss
-import psycopg
 import pytest
 from dtss import _outbox
 from dtss.testing import dtss_inline  # noqa: F401
 
 from harness import Scheduler, Site
+from harness.needs import need
 
-SCHEDULER, SCHEMA, DATABASE = (os.environ[f"TX_{name}"] for name in ("SCHEDULER", "SCHEMA", "DATABASE"))
+need("psycopg")
+import psycopg  # noqa: E402
+
+SCHEMA = "jobs"
+
+
+def connect(driver: Any = psycopg, **options: Any) -> Any:
+    return driver.connect(os.environ["TX_POOLED_DATABASE"], **options)
+
+
+def open_queue(**options: Any) -> dtss.Queue:
+    return dtss.open(os.environ["TX_SCHEDULER"], **options)
 
 
 def echo_on(queue: dtss.Queue) -> Any:
@@ -25,14 +36,14 @@ def echo_on(queue: dtss.Queue) -> Any:
 
 @pytest.fixture
 def echo() -> Iterator[Any]:
-    with closing(dtss.open(SCHEDULER, schema=SCHEMA)) as queue:
+    with closing(open_queue(schema=SCHEMA)) as queue:
         yield echo_on(queue)
 
 
 @pytest.fixture(params=["psycopg", "psycopg2"])
 def db(request: Any) -> Iterator[Any]:
     driver = (importlib.import_module if os.environ.get("CI") else pytest.importorskip)(request.param)
-    with closing(driver.connect(DATABASE)) as connection:
+    with closing(connect(driver)) as connection:
         yield connection
 
 
@@ -85,7 +96,7 @@ def test_keys_delays_and_rejections(echo: Any, db: Any) -> None:
     assert (same.id, same.state) == (first.id, "delayed")
     with pytest.raises(dtss.Error, match=f"rejected the job: key: already used for task {first.id}"):
         other.id
-    with closing(dtss.open(SCHEDULER)) as elsewhere:
+    with closing(open_queue()) as elsewhere:
         assert elsewhere.job(same.ref).id == first.id
         with pytest.raises(dtss.Error, match="rejected the job: key"):
             elsewhere.job(other.ref).id
@@ -115,7 +126,7 @@ def test_a_row_can_depend_on_a_waiting_row_of_a_later_transaction(echo: Any, db:
     echo.queue.set_queue(queue, max_waiting=1)
     blocker = echo.options(queue=queue, delay=3600).submit(0)
     echo.submit(0, tx=db)
-    with psycopg.connect(DATABASE) as later:
+    with connect() as later:
         parent = echo.options(queue=queue).submit(1, tx=later)
     child, other = echo.submit([parent], tx=db), echo.submit(2, tx=db)
     db.commit()
@@ -147,7 +158,7 @@ def test_the_manual_s_recipe_submits_a_python_job(echo: Any, caplog: Any) -> Non
     long = echo.queue.task(name="tasks." + "x" * 70)(lambda path, width: calls.append((path, width)))
     page = Path(os.environ["DTSS_SOURCE"], "man/dtss_sql.7").read_text().split(".Ss Submitting Python jobs")[1]
     recipe = page.split("indent\n")[1].split("\n.Ed")[0].replace("dtss.", f"{SCHEMA}.")
-    with psycopg.connect(DATABASE) as db:
+    with connect() as db:
         echo.submit(0, tx=db)  # This makes until_idle wait for the rows.
         db.execute(recipe)
         db.execute(recipe.replace("tasks.resize(path,width)", long.name[:64]).replace("tasks.resize", long.name))
@@ -181,7 +192,7 @@ def test_autocommit_needs_a_transaction(echo: Any, db: Any) -> None:
 def test_a_sqlalchemy_session(echo: Any) -> None:
     sqlalchemy, psycopg2 = ((importlib.import_module if os.environ.get("CI") else pytest.importorskip)(name)
                             for name in ("sqlalchemy", "psycopg2"))
-    engine = sqlalchemy.create_engine("postgresql+psycopg2://", creator=lambda: psycopg2.connect(DATABASE))
+    engine = sqlalchemy.create_engine("postgresql+psycopg2://", creator=lambda: connect(psycopg2))
     with importlib.import_module("sqlalchemy.orm").Session(engine) as session:
         lost = echo.submit("lost", tx=session)
         session.rollback()
@@ -193,14 +204,14 @@ def test_a_sqlalchemy_session(echo: Any) -> None:
 
 
 def test_the_row_factory_does_not_matter(echo: Any) -> None:
-    with psycopg.connect(DATABASE, row_factory=psycopg.rows.dict_row) as db:
+    with connect(row_factory=psycopg.rows.dict_row) as db:
         job = echo.submit(1, tx=db)
     job.cancel()
     assert job.state == "cancelled"
 
 
 def test_another_store_or_database(echo: Any, db: Any) -> None:
-    with closing(dtss.open(SCHEDULER, schema=os.environ["TX_OTHER_SCHEMA"])) as queue:
+    with closing(open_queue(schema=os.environ["TX_OTHER_SCHEMA"])) as queue:
         with pytest.raises(dtss.Error, match="but the scheduler uses store"):
             echo_on(queue).submit(1, tx=db)
     driver = importlib.import_module(type(db).__module__.split(".")[0])
@@ -212,7 +223,7 @@ def test_another_store_or_database(echo: Any, db: Any) -> None:
 def test_sqlite_and_postgresql_do_not_mix(echo: Any, tmp_path: Any) -> None:
     with closing(sqlite3.connect(tmp_path / "app.db")) as lite, pytest.raises(dtss.Error, match="SQLite store"):
         echo.submit(1, tx=lite)
-    with Site(tmp_path) as site, psycopg.connect(DATABASE) as db:
+    with Site(tmp_path) as site, connect() as db:
         server = Scheduler(site=site, program=os.environ["DTSSD"])
         for store, message in (server.link, "does not use one"), (tmp_path / "s.db", "is a SQLite store"):
             with closing(dtss.open(store, schema=SCHEMA)) as queue, pytest.raises(dtss.Error, match=message):

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 
-// SubmitTx with lib/pq. sql_wrappers.c starts the servers.
+// SubmitTx with lib/pq. conftest.py starts the servers.
 package tx
 
 import (
