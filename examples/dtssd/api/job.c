@@ -20,7 +20,8 @@ struct job {
 
 struct json_span job_inside(struct json_span text, char bracket)
 {
-	text.at = (const char *)memchr(text.at, bracket, json_span_len(text)) + 1;
+	while (text.at < text.end && !json_take_mark(&text, bracket))
+		(void)json_next_token(&text); /* a byte order mark */
 	return text;
 }
 

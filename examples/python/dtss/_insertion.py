@@ -23,7 +23,7 @@ def too_big() -> Fatal:
 
 def insert(payload: bytes, results: Sequence[bytes]) -> bytes:
     """Return the payload with the results, in order, in place of its references."""
-    array = (_Result * len(results))(*((result, len(result)) for result in results))
+    array = (_Result * len(results))(*(_Result(result, len(result)) for result in results))
     text, size = ctypes.c_char_p(), ctypes.c_size_t()
     code = _brief.inputs_insert(payload, len(payload), array, len(array), c.INPUTS_ALLOW_NONFINITE, text, size)
     if code == c.DTSS_E_TOO_BIG:

@@ -81,7 +81,7 @@ START_TEST(the_shared_cases_hold)
 			      "%s", line);
 		count++;
 	}
-	fclose(file);
+	ck_assert_int_eq(fclose(file), 0);
 	ck_assert_int_gt(count, 0);
 }
 END_TEST
