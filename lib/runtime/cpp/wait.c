@@ -115,8 +115,8 @@ static int cpp_wait_for_one(struct cpp_wait *wait, const struct cpp_attempt *own
 	return rc < 0 ? rc : 0;
 }
 
-/* Fails if the calling handler holds a limit that the task needs. The wait itself reports other errors. */
-static int cpp_check_limits(struct dtss_cpp_node *node, uint64_t task, struct dtss_cpp_call *call)
+/* Fails if the task needs the calling handler's own task, or a limit that it holds. The wait itself reports other errors. */
+static int cpp_check_wait(struct dtss_cpp_node *node, uint64_t task, struct dtss_cpp_call *call)
 {
 	const struct cpp_attempt *caller = cpp_calling_attempt(node);
 	struct hub_text *text;
@@ -124,6 +124,11 @@ static int cpp_check_limits(struct dtss_cpp_node *node, uint64_t task, struct dt
 
 	if (caller == NULL)
 		return 0;
+	if (hub_wait_is_cycle(node->hub, caller->view.task, task))
+		return cpp_fail(call, DTSS_E_STATE,
+				"waiting for task %" PRIu64 " would deadlock, because it cannot finish before the "
+				"waiting task %" PRIu64,
+				task, caller->view.task);
 	text = malloc(sizeof *text);
 	if (text == NULL)
 		return cpp_fail_about(call, DTSS_E_NOMEM, "");
@@ -139,7 +144,7 @@ static int cpp_wait_for(struct dtss_cpp_node *node, uint64_t task, struct cpp_ta
 	struct cpp_attempt *own = cpp_own_attempt(node);
 	const struct cpp_scope *outer = cpp_scope_get();
 	struct cpp_scope scope = *outer;
-	int rc = cpp_check_limits(node, task, call);
+	int rc = cpp_check_wait(node, task, call);
 
 	wait.heard_ns = dtss_now().mono_ns;
 	cpp_store_identity(node->hub, wait.store);

@@ -373,6 +373,23 @@ inline void no_deadlock(dtss::node &jobs, const std::string &path)
 	std::cout << jobs.result(2) << " " << named.result(1) << " " << plain.result(1) << "\n";
 }
 
+/* A free thread does not help a handler that waits for its own task or for a dependent. */
+inline void cycle(dtss::node &jobs, const std::string &)
+{
+	jobs.work(2, [&](dtss::attempt &a) {
+		dtss::task next("next");
+		dtss::problem own, dependent;
+
+		if (a.name() == "next")
+			return std::string();
+		next.after = { a.task() };
+		jobs.wait(a.task(), own);
+		jobs.wait(jobs.submit(next), dependent);
+		return dtss_errname(own.code) + std::string(" ") + dtss_errname(dependent.code);
+	});
+	std::cout << jobs.result(jobs.submit({ "first" })) << "\n";
+}
+
 inline void exit_in_handler(dtss::node &jobs, const std::string &)
 {
 	static dtss::node global = std::move(jobs);
@@ -400,6 +417,7 @@ inline int run(const std::string &path, const std::string &name)
 		{ "stop_ends_waits", stop_ends_waits },
 		{ "deadlock", deadlock },
 		{ "no_deadlock", no_deadlock },
+		{ "cycle", cycle },
 		{ "exit_in_handler", exit_in_handler },
 		{ "retry_control", retry_control },
 		{ "progress", progress },

@@ -220,6 +220,7 @@ static const struct {
 	{ "limits",
 	  "default 1 1\napi 0 20\ndb 1 0\ntask 1: failed: task 1 holds key \"db\", which task 2 needs, so waiting could "
 	  "deadlock; use different keys, or move the remaining work to a task that depends on it\ncancelled\n" },
+	{ "cycle", "DTSS_E_STATE DTSS_E_STATE\n" },
 };
 
 START_TEST(cpp_scenarios_have_their_results)
