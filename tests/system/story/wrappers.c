@@ -40,12 +40,15 @@ static void with_workers(int count, int each, const char *store, const char *com
 	outside_ok(all, expected);
 }
 
-/* The AddressSanitizer of GCC 12 does not lock its allocator around fork(), so a child can hang. make check runs these tests. */
+/*
+ * The AddressSanitizer of GCC 12 does not lock its allocator around fork(), so a child can hang. ThreadSanitizer does not support
+ * threads in the child of a process with threads. make check runs these tests.
+ */
 static int can_fork(const char *what)
 {
-	if (getenv("ASAN_OPTIONS") == NULL)
+	if (getenv("ASAN_OPTIONS") == NULL && getenv("TSAN_OPTIONS") == NULL)
 		return 1;
-	printf("skipped: %s is not safe under AddressSanitizer\n", what);
+	printf("skipped: %s is not safe under a sanitizer\n", what);
 	return 0;
 }
 
