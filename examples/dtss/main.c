@@ -307,6 +307,19 @@ static int refused_status(const struct cli *cli)
 	return cli->command->flags & COMMAND_WRAPS ? CLI_NOT_RUN : CLI_FAILED;
 }
 
+/* Returns 1 after printing an error if the command, or one of its options, needs Linux and this is a portable build. */
+static int platform_refuses(const struct cli *cli)
+{
+	const char *option = cli->install ? " --install" : " --start";
+	const int whole_command = (cli->command->flags & COMMAND_NEEDS_LINUX) != 0;
+
+	if (platform.is_linux_build || !(whole_command || cli->install || cli->init.start))
+		return 0;
+	say("dtss %s%s needs Linux, and is not part of this portable build", cli->command->name,
+	    whole_command ? "" : option);
+	return 1;
+}
+
 int main(int argc, char **argv)
 {
 	static const struct command_table table = { command_find, command_options, command_field };

@@ -14,7 +14,4 @@ struct platform {
 
 extern const struct platform platform;
 
-/* Returns 1 after printing an error if the command, or one of its options, needs Linux and this is a portable build. */
-int platform_refuses(const struct cli *cli);
-
 #endif
