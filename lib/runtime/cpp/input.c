@@ -137,7 +137,7 @@ static int cpp_inputs_insert(struct cpp_attempt *attempt)
 {
 	struct dtss_cpp_attempt *view = &attempt->view;
 	struct inputs_result *results = calloc(view->input_count + 1, sizeof *results);
-	size_t len;
+	size_t len = 0;
 	int rc;
 
 	if (results == NULL)
