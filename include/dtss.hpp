@@ -27,6 +27,7 @@
 #include <deque>
 #include <exception>
 #include <functional>
+#include <initializer_list>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -205,6 +206,11 @@ struct task {
 		for (std::uint64_t id : ids)
 			list += (list.empty() ? "" : ",") + input(id);
 		return "[" + list + "]";
+	}
+	/* Without this overload, a list of one ID would select the first one, and would not become an array. */
+	std::string input(std::initializer_list<std::uint64_t> ids)
+	{
+		return input(std::vector<std::uint64_t>(ids));
 	}
 };
 
@@ -843,6 +849,7 @@ class attempt : public detail::declinable<attempt>
 	 */
 	template <class F> std::string step(const std::string &name, F f, problem &why)
 	{
+		static_assert(!std::is_void<decltype(f())>::value, "a step must return a string, which may be empty");
 		std::string value;
 		auto run = [&]() -> const std::string & { return value = f(); };
 		auto recall = [&value](std::string stored) { value = std::move(stored); };

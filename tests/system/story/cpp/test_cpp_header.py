@@ -1,0 +1,22 @@
+# SPDX-License-Identifier: MIT
+"""What a C++ program gets from the overloads and templates of dtss.hpp."""
+import subprocess
+from pathlib import Path
+
+
+def compile_main(body):
+    Path("main.cpp").write_text(f"#include <dtss.hpp>\n#include <iostream>\nint main() {{ {body} }}\n")
+    return subprocess.run("c++ -std=c++11 main.cpp $(pkg-config --cflags --libs libdtss) -o main", shell=True,
+                          capture_output=True, text=True, check=False)
+
+
+def test_a_list_of_any_length_becomes_an_array():
+    compiler = compile_main('dtss::task t("t"); std::cout << t.input(7) << t.input({ 7 }) << t.input({ 7, 8 });')
+    assert compiler.returncode == 0, compiler.stderr
+    assert subprocess.check_output(["./main"], text=True) == '{"$job":7}[{"$job":7}][{"$job":7},{"$job":8}]'
+
+
+def test_a_step_without_a_value_is_explained():
+    compiler = compile_main('dtss::open(":memory:").work(1, [](dtss::attempt &a) { a.step("x", [] {}); });')
+    first_error = next(line for line in compiler.stderr.splitlines() if "error:" in line)
+    assert "a step must return a string" in first_error
