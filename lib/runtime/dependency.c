@@ -17,13 +17,12 @@ int hub_newest_success(struct hub *h, uint64_t task, struct hub_task *ret_task)
 	return rc == DTSS_E_NOT_FOUND ? 0 : rc; /* A retry may have been removed. */
 }
 
-int hub_optional_result(struct hub *h, uint64_t task, struct hub_work **ret_result)
+int hub_optional_result(struct hub *h, uint64_t task, char **ret_result, size_t *ret_len)
 {
-	struct hub_task found;
-	int rc;
+	struct hub_follow follow = { .task = task, .goal = HUB_GOAL_RESULT, .step = HUB_STEP_READ_RESULT };
+	const int rc = hub_follow_run(h, &follow, NULL);
 
-	*ret_result = NULL;
-	rc = hub_result(h, task, ret_result);
-	/* The task has no result, unless it was removed a moment ago. */
-	return rc == DTSS_E_NOT_FOUND ? hub_task(h, task, &found) : rc;
+	*ret_result = follow.result;
+	*ret_len = follow.result_len;
+	return rc < 0 ? rc : 0;
 }

@@ -3,7 +3,7 @@
 #define HUB_JOB_H
 
 #include <stdatomic.h>
-#include "runtime/impl.h"
+#include "runtime/follow.h"
 
 /* An attempt whose handler runs in a thread of this process. The application API and the C++ wrapper both embed it. */
 struct hub_job {
@@ -48,7 +48,7 @@ int hub_job_step_add(struct hub_job *job, const struct dtss_step *step);
 
 /* Reads the newest successful try of a task, or its last try if none has succeeded. */
 int hub_newest_success(struct hub *hub, uint64_t task, struct hub_task *ret_task);
-/* Like hub_result(), for a task that has succeeded. If the task has no result, it returns 0 and sets *ret_result to NULL. */
-int hub_optional_result(struct hub *hub, uint64_t task, struct hub_work **ret_result);
+/* Reads the result of a task that has succeeded, as struct hub_follow has it. The caller frees it. */
+int hub_optional_result(struct hub *hub, uint64_t task, char **ret_result, size_t *ret_len);
 
 #endif

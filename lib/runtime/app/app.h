@@ -47,13 +47,7 @@ struct dtss_job {
 	int has_repeated_step;    /* 1: that error is the outcome, whatever the handler reports afterwards */
 };
 
-enum app_phase { APP_SUBMIT, APP_FIND, APP_GET, APP_GET_CULPRIT, APP_READ_RESULT, APP_CANCEL };
-
-/* The size of struct dtss_app_event is fixed, so a progress event keeps this in the unused space after its empty message. */
-struct app_progress {
-	uint64_t done, total;
-	char message[DTSS_PROGRESS_MESSAGE_LEN_MAX + 1];
-};
+enum app_phase { APP_SUBMIT, APP_FIND, APP_FOLLOW };
 
 /* A submission, a cancellation or a wait that makes progress in the hub's turns; see pending.c. */
 struct app_call {
@@ -70,12 +64,11 @@ struct app_call {
 	enum app_phase phase;
 	uint32_t reason; /* of event.error; 0: the general one */
 	int watching;    /* 1: watch was added to the hub */
-	int wants_result, has_no_result, wants_progress;
-	struct app_progress progress; /* the last one that was announced */
-	int waits_for_all;            /* 1: it waits for one unfinished job after another, until it finds none */
-	int rereads; /* of a skipped job whose failed dependency has been retried, or of a job to cancel */
-	uint64_t task, culprit, retried_by, conflict, cursor;
-	uint32_t state;
+	struct hub_follow follow;
+	int wants_progress;
+	struct hub_report progress; /* the last one that was announced */
+	int waits_for_all;          /* 1: it waits for one unfinished job after another, until it finds none */
+	uint64_t conflict, cursor;
 	struct dtss_task_spec *spec; /* to submit */
 	struct dtss_submitter submitter;
 	size_t spec_bytes;

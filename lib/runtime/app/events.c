@@ -80,7 +80,7 @@ static int events_follow(struct dtss_app *app, uint32_t type, dtss_task_id id, i
 	call = app_call_new(app, type, id.v);
 	if (call == NULL)
 		return app_leave(app, app_no_memory());
-	call->wants_result = 1;
+	call->follow.goal = type == DTSS_APP_CANCELLED ? HUB_GOAL_CANCEL : HUB_GOAL_RESULT;
 	call->wants_progress = wants_progress;
 	return app_leave(app, events_begin(app, call, user));
 }
@@ -102,13 +102,13 @@ int dtss_app_cancel_async(struct dtss_app *app, dtss_task_id id, void *user)
 
 struct dtss_progress dtss_app_event_progress(const struct dtss_app_event *event)
 {
-	struct app_progress report;
+	struct hub_report report;
 
 	if (event == NULL || event->type != DTSS_APP_PROGRESS)
 		return (struct dtss_progress){ 0, 0, "" };
 	memcpy(&report, event->message + 1, sizeof report);
 	return (struct dtss_progress){ report.done, report.total,
-				       event->message + 1 + offsetof(struct app_progress, message) };
+				       event->message + 1 + offsetof(struct hub_report, message) };
 }
 
 int dtss_app_next_event(struct dtss_app *app, struct dtss_app_event *ret_event)

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: MIT */
-#include <stdlib.h>
 #include "runtime/app/app.h"
 
 /* The results of a job's dependencies. These reads wait for no job, so they also work while the app is closing. */
 
 static int input_read(struct dtss_app *app, uint64_t id, void **ret_result, size_t *ret_len)
 {
-	struct hub_work *result;
 	struct hub_task task;
+	char *result;
+	size_t len;
 	int rc = hub_newest_success(app->hub, id, &task);
 
 	if (rc < 0)
@@ -15,13 +15,12 @@ static int input_read(struct dtss_app *app, uint64_t id, void **ret_result, size
 	if (task.state != DTSS_TASK_SUCCEEDED)
 		return app_fail(DTSS_E_FAILED, "job %" PRIu64 " has no result, because its state is %s", task.id,
 				dtss_task_state_name(task.state));
-	rc = hub_optional_result(app->hub, task.id, &result);
+	rc = hub_optional_result(app->hub, task.id, &result, &len);
 	if (rc < 0)
 		return app_refused(app, rc, task.id, "");
-	*ret_len = result != NULL ? result->len : 0;
-	*ret_result = app_copy(result != NULL ? result->payload : "", *ret_len);
-	hub_free(result);
-	return *ret_result != NULL ? 1 : app_no_memory();
+	*ret_result = result;
+	*ret_len = len;
+	return 1;
 }
 
 /* A worker's token cannot read other jobs. The attempt's token, which acts for the job's owner, can. */

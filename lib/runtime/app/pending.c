@@ -7,7 +7,8 @@
 #include "runtime/app/app.h"
 
 /*
- * Submissions, cancellations and waits that no thread has to drive. The caller only queues one; the hub's turns do the rest.
+ * Submissions, cancellations and waits that no thread has to drive. The caller only queues one; the hub's turns do the rest,
+ * with the requests that follow.c chooses.
  *
  *      queued ──► a request is in flight ──► done: an event, or a waiting thread wakes
  *        ▲                │
@@ -21,7 +22,6 @@
 #define PENDING_RECHECK_MS 1000
 #define PENDING_POLL_MS 250
 #define PENDING_RECHECKS_MAX 200 /* in each such period */
-#define PENDING_REREADS_MAX 3
 #define PENDING_UNFINISHED ((1U << DTSS_TASK_SUCCEEDED) - (1U << DTSS_TASK_BLOCKED))
 
 void app_call_move(struct app_call *call, struct app_calls *list)
@@ -72,9 +72,10 @@ struct app_call *app_call_new(struct dtss_app *app, uint32_t type, uint64_t task
 	if (call == NULL)
 		return NULL;
 	call->app = app;
-	call->phase = type == DTSS_APP_SUBMITTED ? APP_SUBMIT : APP_GET;
+	call->phase = type == DTSS_APP_SUBMITTED ? APP_SUBMIT : APP_FOLLOW;
 	call->event.type = type;
-	call->event.id.v = call->task = task;
+	call->event.id.v = call->follow.task = task;
+	call->follow.awaits_revival = type == DTSS_APP_FINISHED;
 	call->watch.heard = pending_heard;
 	return call;
 }
@@ -125,13 +126,15 @@ static int pending_deliver(struct dtss_app *app, struct app_call *call)
 
 /* ---- responses, with the hub's lock ---- */
 
-/* With both locks. A newer report replaces an unread one. Without memory, the next poll tries again. */
+/*
+ * With both locks. A newer report replaces an unread one. Without memory, the next poll tries again. The size of
+ * struct dtss_app_event is fixed, so the event keeps the report in the unused space after its empty message.
+ */
 static void pending_announce(struct app_call *call, const struct hub_task *task)
 {
-	struct app_progress report = { task->done, task->total, "" };
+	struct hub_report report = call->progress;
 
-	memcpy(report.message, task->progress, sizeof report.message);
-	if (memcmp(&report, &call->progress, sizeof report) == 0)
+	if (!hub_report_update(&report, task))
 		return;
 	if (call->partner == NULL) {
 		if ((call->partner = app_call_new(call->app, DTSS_APP_PROGRESS, call->event.id.v)) == NULL)
@@ -152,125 +155,61 @@ static void pending_keep(struct hub_ask *ask, const struct dtss_answer *answer)
 	if (call->phase == APP_SUBMIT) {
 		call->event.id = answer->u.submit.ids[0];
 	} else if (call->phase == APP_FIND) {
-		call->task = answer->u.list.count > 0 ? answer->u.list.tasks[0]->id.v : 0;
-		call->cursor = call->task == 0 ? answer->u.list.next : 0;
-	} else if (call->phase == APP_READ_RESULT) {
-		call->event.result = app_copy(answer->u.log.data, answer->u.log.len);
-		call->event.result_len = answer->u.log.len;
-	} else if (call->phase != APP_CANCEL) {
-		hub_task_of(call->app->hub, answer->u.task, 0, &task);
-		call->retried_by = task.retried_by;
-		if (call->phase == APP_GET_CULPRIT)
-			return;
-		call->state = task.state;
-		call->culprit = task.culprit;
+		call->follow.task = answer->u.list.count > 0 ? answer->u.list.tasks[0]->id.v : 0;
+		call->cursor = call->follow.task == 0 ? answer->u.list.next : 0;
+	} else if (hub_follow_keep(call->app->hub, &call->follow, answer, &task)) {
 		pthread_mutex_lock(&call->app->lock); /* A waiting thread shows this text after its timeout. */
 		app_describe_job(&task, answer->u.task->spec->name, call->event.message);
-		if (call->wants_progress && task.has_progress)
+		if (call->wants_progress)
 			pending_announce(call, &task);
 		pthread_mutex_unlock(&call->app->lock);
 	}
 }
 
-/* The next five functions return the list to which the call moves, or NULL if it is done. */
-static struct app_calls *pending_after_get(struct dtss_app *app, struct app_call *call)
+/* The next three functions return the list to which the call moves, or NULL if it is done. */
+static struct app_calls *pending_after_follow(struct dtss_app *app, struct app_call *call, int verdict)
 {
-	if (!dtss_task_state_terminal(call->state)) {
-		if (!call->watching)
-			return &app->queued;
+	if (verdict == HUB_UNFINISHED && call->watching)
 		return call->wants_progress ? &app->polled : &app->parked;
-	}
 	pending_unwatch(call);
-	if (call->retried_by != 0 && !call->has_no_result) {
-		call->task = call->retried_by;
+	if (verdict == HUB_UNFINISHED || verdict == HUB_CONTINUE)
 		return &app->queued;
+	if (verdict == HUB_CONTINUE_LATER)
+		return &app->parked;
+	call->event.result = call->follow.result;
+	call->event.result_len = call->follow.result_len;
+	if (verdict == HUB_ENDED && call->follow.goal == HUB_GOAL_CANCEL) {
+		call->event.error = DTSS_E_STATE;
+		call->reason = DTSS_REASON_TASK_FINISHED;
+	} else if (verdict == HUB_ENDED && call->follow.state != DTSS_TASK_SUCCEEDED) {
+		call->event.error = DTSS_E_FAILED;
 	}
-	if (call->has_no_result) {
-		call->event.result = app_copy("", 0);
-		call->event.error = call->event.result != NULL ? 0 : DTSS_E_NOMEM;
-		return NULL;
-	}
-	if (call->state == DTSS_TASK_SUCCEEDED) {
-		call->phase = APP_READ_RESULT;
-		return call->wants_result ? &app->queued : NULL;
-	}
-	call->event.error = DTSS_E_FAILED;
-	if (call->state != DTSS_TASK_SKIPPED || call->culprit == 0 || call->rereads++ == PENDING_REREADS_MAX)
-		return NULL;
-	call->phase = APP_GET_CULPRIT;
-	return &app->queued;
-}
-
-/* A skipped job is retried shortly after its failed dependency, so its outcome may not be final. */
-static struct app_calls *pending_after_culprit(struct dtss_app *app, struct app_call *call, int error)
-{
-	if (error < 0 || call->retried_by == 0)
-		return NULL;
-	call->event.error = 0;
-	call->phase = APP_GET;
-	return &app->parked;
+	return NULL;
 }
 
 /* A page may be empty although more follow. */
 static struct app_calls *pending_after_find(struct dtss_app *app, struct app_call *call)
 {
-	call->phase = call->task != 0 ? APP_GET : APP_FIND;
-	return call->task != 0 || call->cursor != 0 ? &app->queued : NULL;
+	call->phase = call->follow.task != 0 ? APP_FOLLOW : APP_FIND;
+	return call->follow.task != 0 || call->cursor != 0 ? &app->queued : NULL;
 }
 
-/* The scheduler cancels only jobs that it has in memory, so only a read tells a finished or retried job from an unknown one. */
-static struct app_calls *pending_after_cancel(struct dtss_app *app, struct app_call *call, int error)
+static struct app_calls *pending_advance(struct dtss_app *app, struct app_call *call, int rc)
 {
-	const int has_read = call->phase == APP_GET && error == 0;
+	const int is_over = rc == DTSS_E_NOT_FOUND || (rc == 0 && dtss_task_state_terminal(call->follow.state));
 
-	if (has_read && call->retried_by != 0) {
-		call->task = call->retried_by;
-	} else if (has_read && !dtss_task_state_terminal(call->state)) {
-		call->phase = APP_CANCEL;
-	} else if (call->phase == APP_CANCEL && (error == DTSS_E_NOT_FOUND || error == DTSS_E_STATE) &&
-		   call->rereads++ < PENDING_REREADS_MAX) {
-		call->phase = APP_GET;
-	} else {
-		call->event.error = has_read ? DTSS_E_STATE : error;
-		call->reason = has_read ? DTSS_REASON_TASK_FINISHED : DTSS_REASON_NONE;
-		return NULL;
-	}
-	return &app->queued;
-}
-
-/* A read gets DTSS_E_NOSPC while the scheduler reloads after a write to a full disk, which is no outcome of the job. */
-static int pending_may_read_again(int error)
-{
-	return error == DTSS_E_NOT_LEADER || error == DTSS_E_UNKNOWN || error == DTSS_E_AGAIN || error == DTSS_E_FULL ||
-	       error == DTSS_E_NOSPC;
-}
-
-static struct app_calls *pending_advance(struct dtss_app *app, struct app_call *call, int error)
-{
-	if (call->event.type == DTSS_APP_CANCELLED)
-		return pending_after_cancel(app, call, error);
-	if (call->phase == APP_GET_CULPRIT)
-		return pending_after_culprit(app, call, error);
-	if (call->phase != APP_SUBMIT && pending_may_read_again(error))
-		return &app->parked;
-	if (call->phase == APP_FIND && error == 0)
+	if (call->phase == APP_FIND && rc == 0)
 		return pending_after_find(app, call);
-	if (call->waits_for_all && call->phase == APP_GET &&
-	    (error == DTSS_E_NOT_FOUND || (error == 0 && dtss_task_state_terminal(call->state)))) {
+	if (call->phase == APP_FOLLOW && call->waits_for_all && is_over) {
 		pending_unwatch(call);
 		call->phase = APP_FIND;
 		return &app->queued;
 	}
-	if (call->phase == APP_GET && error == 0)
-		return pending_after_get(app, call);
-	/* The job has no result, unless the job itself was removed a moment ago. Reading it again tells which. */
-	if (call->phase == APP_READ_RESULT && error == DTSS_E_NOT_FOUND) {
-		call->phase = APP_GET;
-		call->has_no_result = 1;
-		return &app->queued;
-	}
-	call->event.error = call->phase == APP_READ_RESULT && error == 0 && call->event.result == NULL ? DTSS_E_NOMEM :
-													 error;
+	if (call->phase == APP_FOLLOW && (rc = hub_follow_advance(&call->follow, rc)) >= 0)
+		return pending_after_follow(app, call, rc);
+	if (!app_call_writes(call) && hub_watch_outlasts(rc))
+		return &app->parked;
+	call->event.error = rc;
 	return NULL;
 }
 
@@ -282,11 +221,11 @@ static void pending_describe(struct app_call *call)
 		event->message[0] = '\0';
 	else if (event->error == DTSS_E_CONFLICT && call->conflict != 0)
 		(void)snprintf(event->message, sizeof event->message, APP_KEY_CONFLICT, call->conflict);
-	else if (call->reason == DTSS_REASON_TASK_FINISHED && call->phase == APP_GET)
-		(void)snprintf(event->message, sizeof event->message, APP_ALREADY_FINISHED, call->task,
-			       dtss_task_state_name(call->state));
+	else if (call->reason == DTSS_REASON_TASK_FINISHED && event->type == DTSS_APP_CANCELLED)
+		(void)snprintf(event->message, sizeof event->message, APP_ALREADY_FINISHED, call->follow.task,
+			       dtss_task_state_name(call->follow.state));
 	else if (event->error != DTSS_E_FAILED)
-		app_describe_error(call->app, event->error, call->task, call->app->hub_message, event->message);
+		app_describe_error(call->app, event->error, call->follow.task, call->app->hub_message, event->message);
 }
 
 static void pending_answered(struct hub_ask *ask)
@@ -342,18 +281,13 @@ static void pending_begin(struct dtss_app *app, struct app_call *call)
 	} else if (call->phase == APP_FIND) {
 		ask->request.type = DTSS_REQUEST_FIND;
 		ask->request.u.find = &unfinished;
-	} else if (call->phase == APP_READ_RESULT) {
-		ask->request.type = DTSS_REQUEST_LOG_READ;
-		ask->request.u.log_read.task.v = call->task;
-		ask->request.u.log_read.chunk.stream = DTSS_LOG_RESULT;
-		ask->request.u.log_read.chunk.len = DTSS_RESULT_LEN_MAX;
 	} else {
-		ask->request.type = call->phase == APP_CANCEL ? DTSS_REQUEST_CANCEL : DTSS_REQUEST_GET;
-		ask->request.u.task.v = call->phase == APP_GET_CULPRIT ? call->culprit : call->task;
+		hub_follow_request(&call->follow, &ask->request);
 	}
-	if (call->phase == APP_GET && !call->watching) { /* It watches first, so that it cannot miss the completion. */
+	/* It watches first, so that it cannot miss the completion. */
+	if (call->phase == APP_FOLLOW && call->follow.step == HUB_STEP_GET && !call->watching) {
 		call->watching = 1;
-		call->watch.task = call->task;
+		call->watch.task = call->follow.task;
 		hub_waiter_add(app->hub, &call->watch);
 	}
 	ask->result = hub_begin(app->hub, ask);
@@ -371,10 +305,11 @@ int app_is_awaited(struct dtss_app *app, uint64_t task)
 	pthread_mutex_lock(&app->hub->lock);
 	pthread_mutex_lock(&app->lock);
 	for (const struct hub_ask *ask = app->hub->asks; ask != NULL; ask = ask->next)
-		found |= ask->answered == pending_answered && ((const struct app_call *)ask->owner)->task == task;
+		found |= ask->answered == pending_answered &&
+			 ((const struct app_call *)ask->owner)->follow.task == task;
 	for (size_t i = 0; i < sizeof lists / sizeof lists[0] && !app->closed; i++)
 		for (const struct app_call *call = lists[i]->first; call != NULL; call = call->next)
-			found |= call->task == task;
+			found |= call->follow.task == task;
 	pthread_mutex_unlock(&app->lock);
 	pthread_mutex_unlock(&app->hub->lock);
 	return found;

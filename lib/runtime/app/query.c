@@ -163,12 +163,11 @@ int dtss_app_list(struct dtss_app *app, const struct dtss_job_filter *filter, st
 /* Changes *id to the job's newest retry, if it has one, and returns the state of that job. */
 static int query_follow(struct dtss_app *app, dtss_task_id *id)
 {
-	struct hub_task task;
-	int rc;
+	struct hub_follow follow = { .task = id->v };
+	const int rc = hub_follow_run(app->hub, &follow, NULL);
 
-	while ((rc = hub_task(app->hub, id->v, &task)) == 0 && task.retried_by != 0)
-		id->v = task.retried_by;
-	return rc < 0 ? app_refused(app, rc, id->v, "") : (int)task.state;
+	id->v = follow.task;
+	return rc < 0 ? app_refused(app, rc, id->v, "") : (int)follow.state;
 }
 
 struct query_why {
@@ -253,22 +252,18 @@ int dtss_app_why(struct dtss_app *app, dtss_task_id id, char **ret_text)
 
 int dtss_app_cancel(struct dtss_app *app, dtss_task_id id)
 {
+	struct hub_follow follow = { .task = id.v, .goal = HUB_GOAL_CANCEL };
 	char message[HUB_MESSAGE_MAX];
-	struct hub_task task;
 	int rc;
 
 	if ((rc = app_check_id(id)) < 0 || (rc = app_enter(app)) < 0)
 		return rc;
-	if ((rc = query_follow(app, &id)) < 0)
-		return app_leave(app, rc);
-	rc = hub_cancel(app->hub, id.v, message);
-	/* The scheduler cancels only jobs that it has in memory, so it does not tell a finished job from an unknown one. */
-	if ((rc == DTSS_E_NOT_FOUND || rc == DTSS_E_STATE) && hub_task(app->hub, id.v, &task) == 0 &&
-	    dtss_task_state_terminal(task.state))
+	rc = hub_follow_run(app->hub, &follow, message);
+	if (rc == HUB_ENDED)
 		return app_leave(app, app_because(DTSS_REASON_TASK_FINISHED,
-						  app_fail(DTSS_E_STATE, APP_ALREADY_FINISHED, id.v,
-							   dtss_task_state_name(task.state))));
-	return app_leave(app, app_refused(app, rc, id.v, message));
+						  app_fail(DTSS_E_STATE, APP_ALREADY_FINISHED, follow.task,
+							   dtss_task_state_name(follow.state))));
+	return app_leave(app, app_refused(app, rc < 0 ? rc : 0, follow.task, message));
 }
 
 /* Returns 1 if the job, which has finished, has not succeeded. */

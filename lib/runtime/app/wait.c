@@ -115,7 +115,7 @@ static int wait_until_done(struct dtss_app *app, struct app_waiter *waiter, stru
 /* Returns 0 if the call is done. Otherwise the call no longer belongs to the caller. */
 static int wait_for_call(struct dtss_app *app, struct app_call *call, int timeout_ms)
 {
-	struct app_waiter waiter = { .task = call->task, .deadline_ns = app_deadline_ns(timeout_ms) }, **link;
+	struct app_waiter waiter = { .task = call->follow.task, .deadline_ns = app_deadline_ns(timeout_ms) }, **link;
 	int rc;
 
 	waiter.job = app_current_job(app);
@@ -151,7 +151,7 @@ static int wait_for_job(struct dtss_app *app, dtss_task_id id, int timeout_ms, v
 	call = app_call_new(app, DTSS_APP_FINISHED, id.v);
 	if (call == NULL)
 		return app_no_memory();
-	call->wants_result = ret_result != NULL;
+	call->follow.goal = ret_result != NULL ? HUB_GOAL_RESULT : HUB_GOAL_STATE;
 	if ((rc = wait_for_call(app, call, timeout_ms)) < 0)
 		return rc;
 	if (call->event.error < 0) {

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 #include "base/size.h"
 #include "base/units.h"
@@ -23,10 +22,9 @@ struct cpp_pending {
 	struct cpp_pending *next;
 	struct dtss_cpp_node *node;
 	uint64_t task;
-	uint32_t type;        /* of its next event */
-	void *event;          /* while it is unread */
-	uint64_t done, total; /* with message, the progress at the last read */
-	char message[DTSS_PROGRESS_MESSAGE_LEN_MAX + 1];
+	uint32_t type;              /* of its next event */
+	void *event;                /* while it is unread */
+	struct hub_report progress; /* the last one that was announced */
 };
 
 struct cpp_pendings {
@@ -61,18 +59,6 @@ static struct cpp_pending *cpp_pending_pop(struct cpp_pendings *list)
 	return pending;
 }
 
-/* Returns 1 if the task reports other progress than at the last read. */
-static int cpp_pending_advances(struct cpp_pending *watch, const struct hub_task *task)
-{
-	const int has_changed = task->done != watch->done || task->total != watch->total ||
-				strcmp(task->progress, watch->message) != 0;
-
-	watch->done = task->done;
-	watch->total = task->total;
-	memcpy(watch->message, task->progress, sizeof watch->message);
-	return has_changed && task->has_progress;
-}
-
 /* Reads a watched task, and returns an event or NULL. A watch lasts through an outage. */
 static void *cpp_events_look(const struct dtss_cpp_event_maker *maker, struct cpp_pending *watch)
 {
@@ -82,13 +68,13 @@ static void *cpp_events_look(const struct dtss_cpp_event_maker *maker, struct cp
 	const int has_read = rc == 0;
 
 	if (has_read && !dtss_task_state_terminal(latest.task.state)) {
-		if (!cpp_pending_advances(watch, &latest.task))
+		if (!hub_report_update(&watch->progress, &latest.task))
 			return NULL;
 		return maker->make(call->ctx, DTSS_APP_PROGRESS, watch->task, 0, 1);
 	}
 	if (has_read)
 		rc = cpp_result_of(watch->node, &latest, call);
-	if (rc == DTSS_E_NOT_LEADER || rc == DTSS_E_UNKNOWN)
+	if (hub_watch_outlasts(rc))
 		return NULL;
 	watch->type = DTSS_APP_FINISHED;
 	return maker->make(call->ctx, watch->type, watch->task, rc, has_read);

@@ -1,5 +1,4 @@
 /* SPDX-License-Identifier: MIT */
-#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <dtss/private/inputs.h>
@@ -8,14 +7,11 @@
 
 /* Requests, and the operations on one task that do not wait for it. */
 
-#define CPP_SKIP_POLLS 100 /* A skipped task is retried shortly after its failed dependency. */
-#define CPP_SKIP_POLL_MS 10
-
 struct cpp_request {
 	struct hub *hub;
 	struct dtss_cpp_call *call;
-	struct cpp_task *task; /* receives the response to a DTSS_REQUEST_GET; or NULL */
-	int is_refused;
+	struct cpp_task *task;     /* receives the response to a DTSS_REQUEST_GET; or NULL */
+	struct hub_follow *follow; /* chooses the requests; or NULL */
 };
 
 static void cpp_keep_answer(struct hub_ask *ask, const struct dtss_answer *answer)
@@ -26,7 +22,10 @@ static void cpp_keep_answer(struct hub_ask *ask, const struct dtss_answer *answe
 	if (task != NULL) {
 		const struct dtss_task_view *view = answer->u.task;
 
-		hub_task_of(request->hub, view, 0, &task->task);
+		if (request->follow == NULL)
+			hub_task_of(request->hub, view, 0, &task->task);
+		else if (!hub_follow_keep(request->hub, request->follow, answer, &task->task))
+			return;
 		task->exit_code = view->attempt_count > 0 ? view->attempts[view->attempt_count - 1].outcome.exit_code :
 							    0;
 		(void)snprintf(task->name, sizeof task->name, "%s", view->spec->name != NULL ? view->spec->name : "");
@@ -37,16 +36,21 @@ static void cpp_keep_answer(struct hub_ask *ask, const struct dtss_answer *answe
 
 static void cpp_keep_refusal(struct hub_ask *ask, const struct dtss_answer *answer)
 {
-	struct cpp_request *request = ask->owner;
+	const struct cpp_request *request = ask->owner;
 
 	cpp_describe_refusal(request->call, answer, ask->reason);
-	request->is_refused = 1;
+}
+
+/* Returns rc, and describes an error that has come without a response. */
+static int cpp_asked(const struct hub_ask *ask, int rc, struct dtss_cpp_call *call)
+{
+	return rc < 0 && ask->reason == DTSS_REASON_NONE ? cpp_fail_about(call, rc, "") : rc;
 }
 
 static int cpp_send(struct dtss_cpp_node *node, const struct dtss_request *sent, struct cpp_task *ret_task,
 		    struct dtss_cpp_call *call)
 {
-	struct cpp_request request = { node->hub, call, ret_task, 0 };
+	struct cpp_request request = { node->hub, call, ret_task, NULL };
 	struct hub_warnings *warnings = NULL;
 	struct hub_ask ask = { .request = *sent,
 			       .keep = cpp_keep_answer,
@@ -59,7 +63,7 @@ static int cpp_send(struct dtss_cpp_node *node, const struct dtss_request *sent,
 	for (size_t i = 0; rc == 0 && warnings != NULL && i < warnings->count; i++)
 		call->on_warning(call->ctx, &warnings->all[i]);
 	hub_warnings_free(warnings);
-	return rc < 0 && !request.is_refused ? cpp_fail_about(call, rc, "") : rc;
+	return cpp_asked(&ask, rc, call);
 }
 
 int dtss_cpp_ask(struct dtss_cpp_node *node, const struct dtss_request *request, struct dtss_cpp_call *call)
@@ -147,30 +151,23 @@ int cpp_get(struct dtss_cpp_node *node, uint64_t id, struct cpp_task *ret_task, 
 	return cpp_send(node, &request, ret_task, call);
 }
 
-static int cpp_awaits_retry(struct dtss_cpp_node *node, const struct hub_task *task)
+/* Returns as hub_follow_ask() does. If a retry has been removed, the task before it counts. */
+static int cpp_follow(struct dtss_cpp_node *node, uint64_t id, enum hub_goal goal, struct cpp_task *ret_task,
+		      struct dtss_cpp_call *call)
 {
-	struct hub_task dependency;
+	struct hub_follow follow = { .task = id, .goal = goal, .stops_at_success = 1, .awaits_revival = 1 };
+	struct cpp_request request = { node->hub, call, ret_task, &follow };
+	struct hub_ask ask = { .keep = cpp_keep_answer, .refused = cpp_keep_refusal, .owner = &request };
+	const int rc = hub_follow_ask(node->hub, &follow, &ask);
 
-	return task->state == DTSS_TASK_SKIPPED && hub_task(node->hub, task->culprit, &dependency) == 0 &&
-	       dependency.retried_by != 0;
+	return rc == DTSS_E_NOT_FOUND && dtss_task_state_terminal(follow.state) ? HUB_ENDED : cpp_asked(&ask, rc, call);
 }
 
 int cpp_latest(struct dtss_cpp_node *node, uint64_t id, struct cpp_task *ret_task, struct dtss_cpp_call *call)
 {
-	const struct hub_task *task = &ret_task->task;
-	int rc = cpp_get(node, id, ret_task, call);
+	const int rc = cpp_follow(node, id, HUB_GOAL_STATE, ret_task, call);
 
-	for (int polls = 0; rc == 0 && task->state != DTSS_TASK_SUCCEEDED && dtss_task_state_terminal(task->state);) {
-		if (task->retried_by == 0) {
-			if (polls++ == CPP_SKIP_POLLS || !cpp_awaits_retry(node, task))
-				break;
-			(void)poll(NULL, 0, CPP_SKIP_POLL_MS);
-		}
-		rc = cpp_get(node, task->retried_by != 0 ? task->retried_by : task->id, ret_task, call);
-		if (rc == DTSS_E_NOT_FOUND) /* The retry has been removed. */
-			return 0;
-	}
-	return rc;
+	return rc < 0 ? rc : 0;
 }
 
 int dtss_cpp_read(struct dtss_cpp_node *node, uint64_t task, struct dtss_cpp_call *call)
@@ -183,14 +180,15 @@ int dtss_cpp_read(struct dtss_cpp_node *node, uint64_t task, struct dtss_cpp_cal
 
 int cpp_read_result(struct dtss_cpp_node *node, uint64_t id, struct dtss_cpp_call *call)
 {
-	struct hub_work *result;
-	int rc = cpp_fail_request(call, hub_optional_result(node->hub, id, &result));
+	char *result;
+	size_t len;
+	int rc = cpp_fail_request(call, hub_optional_result(node->hub, id, &result, &len));
 
-	if (rc == 0 && result != NULL && inputs_remove_zones((char *)result->payload, &result->len) < 0)
+	if (rc == 0 && inputs_remove_zones(result, &len) < 0)
 		rc = cpp_fail_about(call, DTSS_E_NOMEM, "");
 	if (rc == 0 && call->on_value != NULL)
-		call->on_value(call->ctx, result != NULL ? result->payload : "", result != NULL ? result->len : 0);
-	hub_free(result);
+		call->on_value(call->ctx, result, len);
+	free(result);
 	return rc;
 }
 
@@ -203,13 +201,6 @@ int cpp_result_of(struct dtss_cpp_node *node, const struct cpp_task *end, struct
 
 /* ---- changing ---- */
 
-static int cpp_send_about(struct dtss_cpp_node *node, uint32_t type, uint64_t task, struct dtss_cpp_call *call)
-{
-	const struct dtss_request request = { .type = type, .u.task.v = task };
-
-	return cpp_send(node, &request, NULL, call);
-}
-
 int dtss_cpp_cancel(struct dtss_cpp_node *node, uint64_t task, struct dtss_cpp_call *call)
 {
 	struct cpp_task latest;
@@ -217,17 +208,13 @@ int dtss_cpp_cancel(struct dtss_cpp_node *node, uint64_t task, struct dtss_cpp_c
 
 	if (rc < 0)
 		return rc;
-	rc = cpp_latest(node, task, &latest, call);
-	if (rc < 0)
-		return cpp_leave(node, rc);
-	rc = cpp_send_about(node, DTSS_REQUEST_CANCEL, latest.task.id, call);
-	/* The error is DTSS_E_NOT_FOUND once the finished task has left the scheduler's memory. */
-	if (rc < 0 && call->reason == DTSS_REASON_TASK_FINISHED) {
+	rc = cpp_follow(node, task, HUB_GOAL_CANCEL, &latest, call);
+	if (rc == HUB_ENDED) {
 		rc = cpp_fail(call, DTSS_E_STATE, "task %" PRIu64 " has already finished, so it cannot be cancelled",
 			      latest.task.id);
 		call->reason = DTSS_REASON_TASK_FINISHED;
 	}
-	return cpp_leave(node, rc);
+	return cpp_leave(node, rc < 0 ? rc : 0);
 }
 
 int dtss_cpp_retry(struct dtss_cpp_node *node, uint64_t task, struct dtss_cpp_call *call)
@@ -248,7 +235,9 @@ int dtss_cpp_retry(struct dtss_cpp_node *node, uint64_t task, struct dtss_cpp_ca
 			      task, found->id);
 		call->reason = DTSS_REASON_TASK_SUCCEEDED;
 	} else {
-		rc = cpp_send_about(node, DTSS_REQUEST_RETRY, found->id, call);
+		const struct dtss_request request = { .type = DTSS_REQUEST_RETRY, .u.task.v = found->id };
+
+		rc = cpp_send(node, &request, NULL, call);
 	}
 	return cpp_leave(node, rc);
 }
