@@ -2,7 +2,9 @@
 #include <string.h>
 #include "runtime/impl.h"
 
-/* Tells the address of a scheduler from the other locations of a store. */
+/* Tells the kinds of location apart. */
+
+#define ADDRESS_SHARED "shared:"
 
 static int address_has_scheme(const char *location, const char *scheme)
 {
@@ -18,4 +20,14 @@ int hub_is_address(const char *location)
 {
 	return address_has_scheme(location, "dtss://") || address_has_scheme(location, "http://") ||
 	       hub_address_is_secure(location);
+}
+
+int hub_is_postgres(const char *location)
+{
+	return address_has_scheme(location, "postgres:") || address_has_scheme(location, "postgresql://");
+}
+
+const char *hub_location_path(const char *location)
+{
+	return address_has_scheme(location, ADDRESS_SHARED) ? location + strlen(ADDRESS_SHARED) : location;
 }

@@ -430,17 +430,18 @@ static void keep_conflict(struct hub_ask *ask, const struct dtss_answer *answer)
 {
 	const char *text = answer->u.wait_check.conflict != NULL ? answer->u.wait_check.conflict : "";
 
-	keep_text(ask->out, text, strlen(text));
+	snprintf(ask->out, HUB_MESSAGE_MAX, "%s", text);
 }
 
-int hub_wait_check(struct hub *h, uint64_t task, uint64_t waiter, uint64_t fence, struct hub_text *ret_text)
+int hub_wait_check(struct hub *h, uint64_t task, uint64_t waiter, uint64_t fence, char *message)
 {
-	struct hub_ask ask = { .keep = keep_conflict, .out = ret_text };
+	struct hub_ask ask = { .keep = keep_conflict, .out = message };
 
 	ask.request.u.wait_check.task.v = task;
 	ask.request.u.wait_check.waiter.v = waiter;
 	ask.request.u.wait_check.fence = fence;
-	return hub_ask(h, &ask, DTSS_REQUEST_WAIT_CHECK);
+	/* After an error, the wait itself reports what is wrong. */
+	return hub_ask(h, &ask, DTSS_REQUEST_WAIT_CHECK) == 0 && message[0] != '\0';
 }
 
 int hub_cancel(struct hub *h, uint64_t task, char *message)

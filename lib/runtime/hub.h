@@ -172,8 +172,8 @@ int hub_result(struct hub *hub, uint64_t task, struct hub_work **ret_result);
 int hub_why(struct hub *hub, uint64_t task, struct hub_text *ret_text);
 /* The estimate's text is in ret_text, and ret_eta->text is NULL. */
 int hub_eta(struct hub *hub, uint64_t task, struct dtss_eta *ret_eta, struct hub_text *ret_text);
-/* Returns why that attempt's wait for the task could deadlock, or an empty text. */
-int hub_wait_check(struct hub *hub, uint64_t task, uint64_t waiter, uint64_t fence, struct hub_text *ret_text);
+/* Returns 1 if that attempt's wait for the task could deadlock on a limit, and message then says why. */
+int hub_wait_check(struct hub *hub, uint64_t task, uint64_t waiter, uint64_t fence, char *message);
 int hub_cancel(struct hub *hub, uint64_t task, char *message);
 /* Removes a finished task. If a dependent still needs it, the result is DTSS_E_CONFLICT and message names the dependent. */
 int hub_remove(struct hub *hub, uint64_t task, char *message);

@@ -193,6 +193,8 @@ int hub_is_inherited(pid_t owner); /* Returns 1 in a child that the owner has fo
 /* address.c: these return 1 if the location is the address of a scheduler, and if that address needs TLS. */
 int hub_is_address(const char *location);
 int hub_address_is_secure(const char *location);
+int hub_is_postgres(const char *location);
+const char *hub_location_path(const char *location); /* skips the prefix "shared:", if there is one */
 int hub_open_node(struct hub *hub, const struct hub_config *cfg, struct dtss_node **ret_node, char *message);
 /* resume.c: lets a hub that was opened with cfg->wire continue after its store has lost commits. */
 void hub_resume_enable(struct hub *hub, const struct hub_config *cfg);

@@ -338,7 +338,8 @@ class Hub:
 
     def wait_conflict(self, task: int, waiter: int, fence: int) -> str:
         """Return why the wait could deadlock, or "". After an error, the wait itself reports what is wrong."""
-        return self._text(_lib.hub_wait_check, task, waiter, fence)[1].decode(errors="replace")
+        self._ask(_lib.hub_wait_check, task, waiter, fence, message := message_buffer())
+        return str(message.value.decode(errors="replace"))
 
     def cancel(self, task: int) -> None:
         message = message_buffer()

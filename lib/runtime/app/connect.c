@@ -12,7 +12,6 @@
 #define CONNECT_SUFFIX(number) ".so." CONNECT_TEXT(number)
 #define CONNECT_PATH_MAX 4096
 #define CONNECT_NOT_DTSSD "a scheduler in this process; with dtssd, "
-#define CONNECT_SHARED "shared:"
 #define CONNECT_IN_MEMORY ":memory:"
 
 enum connect_kind {
@@ -30,11 +29,6 @@ enum connect_kind {
 static int connect_starts(const char *location, const char *prefix)
 {
 	return strncmp(location, prefix, strlen(prefix)) == 0;
-}
-
-static const char *connect_path(const char *location)
-{
-	return connect_starts(location, CONNECT_SHARED) ? location + strlen(CONNECT_SHARED) : location;
 }
 
 /* A mistyped address must not create a file. The message shows only its start, because the rest may contain a password. */
@@ -62,9 +56,9 @@ static int connect_kind_of(const char *location, const struct dtss_app_options *
 					"secret in options.token");
 		return CONNECT_CLIENT;
 	}
-	if (connect_starts(location, "postgres:") || connect_starts(location, "postgresql://"))
+	if (hub_is_postgres(location))
 		return CONNECT_POSTGRES;
-	path = connect_path(location);
+	path = hub_location_path(location);
 	len = (size_t)(path - location) + strcspn(path, ":=/");
 	if (path[0] == '\0' || location[len] == ':' || location[len] == '=')
 		return app_fail(
@@ -234,9 +228,9 @@ int app_connect(struct dtss_wire **ret_wire, const char *location, struct dtss_a
 	int rc = kind < 0 ? kind : connect_check_options(kind, options);
 
 	if (rc == 0 && location != NULL && kind != CONNECT_MEMORY && options->store_bytes_max != 0)
-		rc = connect_limit(connect_path(location), options->store_bytes_max);
+		rc = connect_limit(hub_location_path(location), options->store_bytes_max);
 	if (rc == 0 && !(kind & CONNECT_HOSTED))
-		return connect_client(ret_wire, connect_path(location), options->token);
+		return connect_client(ret_wire, hub_location_path(location), options->token);
 	if (rc == 0 && (rc = connect_open_store(kind, location, options)) == 0 &&
 	    (rc = host_open(ret_wire, options, kind == CONNECT_FILE ? location : NULL)) < 0)
 		return rc;

@@ -1,5 +1,4 @@
 /* SPDX-License-Identifier: MIT */
-#include <stdlib.h>
 #include "runtime/app/app.h"
 
 /* Threads that wait for jobs. */
@@ -22,8 +21,7 @@ static const char *wait_hint(const struct dtss_app *app)
 /* A handler must not wait for a job that needs the handler's own job or one of its limits. The wait reports other errors. */
 static int wait_check_job(struct dtss_app *app, const struct dtss_job *job, uint64_t task)
 {
-	struct hub_text *text;
-	int rc = 0;
+	char message[HUB_MESSAGE_MAX];
 
 	if (task == job->base.work->task)
 		return app_fail(DTSS_E_STATE, "job %" PRIu64 " cannot wait for itself", task);
@@ -31,13 +29,9 @@ static int wait_check_job(struct dtss_app *app, const struct dtss_job *job, uint
 		return app_fail(DTSS_E_STATE,
 				"deadlock: job %" PRIu64 " depends on job %" PRIu64 ", which is waiting for it", task,
 				job->base.work->task);
-	text = malloc(sizeof *text);
-	if (text == NULL)
-		return app_no_memory();
-	if (hub_wait_check(app->hub, task, job->base.work->task, job->base.work->fence, text) == 0 && text->len > 0)
-		rc = app_fail(DTSS_E_STATE, "%.*s", (int)text->len, text->text);
-	free(text);
-	return rc;
+	if (hub_wait_check(app->hub, task, job->base.work->task, job->base.work->fence, message))
+		return app_fail(DTSS_E_STATE, "%s", message);
+	return 0;
 }
 
 /* The checks need the scheduler. Without a connection they are postponed, because they would outlast the timeout. */

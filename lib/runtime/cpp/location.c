@@ -8,19 +8,8 @@
 /* Turns the location and the options of dtss::open() into a path or a wire for the hub. */
 
 #define LOCATION_MEMORY ":memory:"
-#define LOCATION_SHARED "shared:"
 #define LOCATION_DIRECTORY_MAX 4096
 #define LOCATION_OWN_WORKER "app" /* After a crash, a scheduler in the process restarts the attempts of this name. */
-
-static int location_starts(const char *location, const char *prefix)
-{
-	return strncmp(location, prefix, strlen(prefix)) == 0;
-}
-
-static int location_is_postgres(const char *location)
-{
-	return location_starts(location, "postgres:") || location_starts(location, "postgresql://");
-}
 
 /* Returns 1 for HOST:PORT, and for a list that ends with it. A final slash is ignored. */
 static int location_lacks_scheme(const char *location)
@@ -28,7 +17,7 @@ static int location_lacks_scheme(const char *location)
 	const size_t len = strcspn(location, "/");
 	const char *colon = strrchr(location, ':');
 
-	if (colon == NULL || (location[len] == '/' && location[len + 1] != '\0') || location_is_postgres(location))
+	if (colon == NULL || (location[len] == '/' && location[len + 1] != '\0') || hub_is_postgres(location))
 		return 0;
 	return colon + 1 < location + len && colon + 1 + strspn(colon + 1, "0123456789") == location + len;
 }
@@ -40,7 +29,7 @@ static const char *location_app_setting(const char *location, const struct dtss_
 		const char *name;
 		int is_set;
 	} settings[] = {
-		{ "a postgres: location", location_is_postgres(location) },
+		{ "a postgres: location", hub_is_postgres(location) },
 		{ "options.listen", options->listen != NULL },
 		{ "options.advertise", options->advertise != NULL },
 		{ "options.schema", options->schema != NULL },
@@ -155,9 +144,9 @@ int cpp_connect(struct dtss_cpp_node *node, const char *location, struct hub_con
 		struct dtss_cpp_call *call)
 {
 	const char *text = location != NULL ? location : "";
-	const size_t prefix = location_starts(text, LOCATION_SHARED) ? strlen(LOCATION_SHARED) : 0;
-	const int hosts = node->config.app_connect != NULL && prefix == 0 && !hub_is_address(text);
-	const char *path = hosts || strcmp(text, LOCATION_MEMORY) == 0 ? NULL : text + prefix;
+	const char *target = hub_location_path(text);
+	const int hosts = node->config.app_connect != NULL && target == text && !hub_is_address(text);
+	const char *path = hosts || strcmp(text, LOCATION_MEMORY) == 0 ? NULL : target;
 	int rc = location_keep_all(node, path, call);
 
 	*ret_config = (struct hub_config){ .path = path, .token = node->options.token, .worker = node->options.worker };
@@ -173,7 +162,7 @@ int cpp_connect(struct dtss_cpp_node *node, const char *location, struct hub_con
 		ret_config->wire->ops->close(ret_config->wire);
 	ret_config->wire = NULL;
 	/* Without tls_open, the node reports that libdtss-tls is needed. */
-	if (hub_address_is_secure(text + prefix) && node->config.tls_open != NULL)
+	if (hub_address_is_secure(target) && node->config.tls_open != NULL)
 		rc = node->config.tls_open(&ret_config->wire, path, ret_config->token, &node->files, NULL);
 	return rc < 0 ? cpp_fail_about(call, rc, "") : 0;
 }

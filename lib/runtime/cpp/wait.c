@@ -1,5 +1,4 @@
 /* SPDX-License-Identifier: MIT */
-#include <stdlib.h>
 #include <string.h>
 #include "base/units.h"
 #include "runtime/cpp/impl.h"
@@ -119,8 +118,7 @@ static int cpp_wait_for_one(struct cpp_wait *wait, const struct cpp_attempt *own
 static int cpp_check_wait(struct dtss_cpp_node *node, uint64_t task, struct dtss_cpp_call *call)
 {
 	const struct cpp_attempt *caller = cpp_calling_attempt(node);
-	struct hub_text *text;
-	int rc = 0;
+	char message[HUB_MESSAGE_MAX];
 
 	if (caller == NULL)
 		return 0;
@@ -129,13 +127,9 @@ static int cpp_check_wait(struct dtss_cpp_node *node, uint64_t task, struct dtss
 				"waiting for task %" PRIu64 " would deadlock, because it cannot finish before the "
 				"waiting task %" PRIu64,
 				task, caller->view.task);
-	text = malloc(sizeof *text);
-	if (text == NULL)
-		return cpp_fail_about(call, DTSS_E_NOMEM, "");
-	if (hub_wait_check(node->hub, task, caller->view.task, caller->view.fence, text) == 0 && text->len > 0)
-		rc = cpp_fail(call, DTSS_E_STATE, "%.*s", (int)text->len, text->text);
-	free(text);
-	return rc;
+	if (hub_wait_check(node->hub, task, caller->view.task, caller->view.fence, message))
+		return cpp_fail(call, DTSS_E_STATE, "%s", message);
+	return 0;
 }
 
 static int cpp_wait_for(struct dtss_cpp_node *node, uint64_t task, struct cpp_task *ret_end, struct dtss_cpp_call *call)
