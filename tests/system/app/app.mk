@@ -25,8 +25,9 @@ $(BUILD)/app-latency: $(BUILD)/tests/system/app/latency.o $(app_libraries)
 	$(call link,-pie -rdynamic $^ $(app_link))
 
 # A runner for SUITES=unit/runtime alone. A sanitizer build of it compiles no other test and no program.
+# The archive comes last, and supplies only the private functions that the tests call.
 $(BUILD)/check-app: $(BUILD)/tests/main.o $(BUILD)/suites.o $(call objects,$(filter %.c,$(suites)) tests/support/app/app_kit.c) \
-		$(BUILD)/tests/support/app/closing.o $(app_libraries) $(BUILD)/libdtss-sqlite.so | $(app_loaded)
+		$(BUILD)/tests/support/app/closing.o $(app_libraries) $(BUILD)/libdtss-sqlite.so $(BUILD)/private/libdtss.a | $(app_loaded)
 	$(call link,-pie $(wrap_check) $^ $(call package_libs,check) $(app_link))
 
 # The ordinary runners link the archives, so they export the function that libdtss-app would otherwise load.
