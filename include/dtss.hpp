@@ -718,7 +718,7 @@ class state
 						 o.tls,         o.app_connect, o.app_error, o.app_reason };
 		call c;
 
-		c.check(dtss_cpp_open(&handle, &config, &c), why);
+		c.check(dtss_private_cpp_open(&handle, &config, &c), why);
 	}
 
 	const options settings;
@@ -801,7 +801,7 @@ class attempt : public detail::declinable<attempt>
 		detail::call c;
 
 		c.values_to(take);
-		c.check(dtss_cpp_dependency_results(own_, &c), why);
+		c.check(dtss_private_cpp_dependency_results(own_, &c), why);
 		return results;
 	}
 #ifdef DTSS_EXCEPTIONS
@@ -819,7 +819,7 @@ class attempt : public detail::declinable<attempt>
 	{
 		detail::call c;
 
-		c.check(dtss_cpp_progress(own_, done, total, message.c_str(), &c), why);
+		c.check(dtss_private_cpp_progress(own_, done, total, message.c_str(), &c), why);
 	}
 #ifdef DTSS_EXCEPTIONS
 	void progress(std::uint64_t done, std::uint64_t total = 0, const std::string &message = std::string())
@@ -830,7 +830,7 @@ class attempt : public detail::declinable<attempt>
 	/* Like dtss_job_warn(). Returns false if the reason is no warning, or if the attempt already has four others. */
 	bool warn(std::uint32_t reason, const std::string &detail = std::string())
 	{
-		return dtss_cpp_warn(own_, reason, detail.c_str()) == 0;
+		return dtss_private_cpp_warn(own_, reason, detail.c_str()) == 0;
 	}
 	/* As options.token of another node, it acts for the task's owner until this attempt ends; "": no tokens are in use. */
 	std::string token() const
@@ -840,7 +840,7 @@ class attempt : public detail::declinable<attempt>
 	/* True if the task was cancelled, has timed out or has lost its lease. A long handler should poll it. */
 	bool stopping() const
 	{
-		return dtss_cpp_stopping(own_) != 0;
+		return dtss_private_cpp_stopping(own_) != 0;
 	}
 	/*
 	 * Calls f, and records the string that it returns, unless an earlier attempt has completed this step; see dtss_steps(7).
@@ -857,7 +857,7 @@ class attempt : public detail::declinable<attempt>
 
 		c.step_is(run);
 		c.values_to(recall);
-		c.check(dtss_cpp_step(own_, name.c_str(), &c), why);
+		c.check(dtss_private_cpp_step(own_, name.c_str(), &c), why);
 		return value;
 	}
 #ifdef DTSS_EXCEPTIONS
@@ -958,7 +958,7 @@ class attempt : public detail::declinable<attempt>
 		facts.control = control_;
 		facts.is_declined = declined_;
 		facts.is_interrupted = interrupted_;
-		dtss_cpp_finish(own_, &facts, has_result_ ? result_.data() : nullptr, result_.size());
+		dtss_private_cpp_finish(own_, &facts, has_result_ ? result_.data() : nullptr, result_.size());
 	}
 
 	dtss_cpp_attempt *own_;
@@ -1083,7 +1083,7 @@ class node
 	}
 	~node()
 	{
-		if (state_ != nullptr && dtss_cpp_close(state_->handle) == 0)
+		if (state_ != nullptr && dtss_private_cpp_close(state_->handle) == 0)
 			delete state_;
 	}
 
@@ -1096,7 +1096,7 @@ class node
 	{
 		const char *parent = nullptr, *trace_state = nullptr;
 		const bool inherits = t.headers.count("traceparent") == 0 &&
-				      dtss_cpp_trace_context(&parent, &trace_state) == 1;
+				      dtss_private_cpp_trace_context(&parent, &trace_state) == 1;
 
 		if (state_ == nullptr || (!inherits && state_->on_submit.next.load() == nullptr))
 			return submit_task(t, why);
@@ -1127,7 +1127,7 @@ class node
 	/* Waits until the task has ended. Here and below, the ID of a task that was retried by hand stands for the newest retry. */
 	outcome wait(std::uint64_t id, problem &why)
 	{
-		return read(dtss_cpp_wait, id, why);
+		return read(dtss_private_cpp_wait, id, why);
 	}
 
 	/* Waits until the task has ended, and returns its result, or "" if it has none. DTSS_E_STATE: it did not succeed. */
@@ -1138,13 +1138,13 @@ class node
 		detail::call c;
 
 		c.values_to(take);
-		invoke(c, why, dtss_cpp_result, id);
+		invoke(c, why, dtss_private_cpp_result, id);
 		return bytes;
 	}
 
 	task_info info(std::uint64_t id, problem &why)
 	{
-		return read(dtss_cpp_read, id, why);
+		return read(dtss_private_cpp_read, id, why);
 	}
 
 	/* Estimates when the task starts and finishes, like dtss eta. */
@@ -1226,7 +1226,7 @@ class node
 		detail::call c;
 
 		c.answers_to(take);
-		invoke(c, why, dtss_cpp_retry, id);
+		invoke(c, why, dtss_private_cpp_retry, id);
 		return id;
 	}
 
@@ -1379,7 +1379,7 @@ class node
 	{
 		detail::call c;
 
-		invoke(c, why, dtss_cpp_cancel, id);
+		invoke(c, why, dtss_private_cpp_cancel, id);
 	}
 
 	/* Sends any request of dtss_node_request(3). take gets the response unless it is a refusal, and must not call the node. */
@@ -1413,7 +1413,7 @@ class node
 	void stop()
 	{
 		if (state_ != nullptr)
-			dtss_cpp_stop(state_->handle);
+			dtss_private_cpp_stop(state_->handle);
 	}
 
 	/* Waits for stop() and the running handlers. It fails if another program takes the worker's name, or the store fails. */
@@ -1421,7 +1421,7 @@ class node
 	{
 		detail::call c;
 
-		invoke(c, why, dtss_cpp_join);
+		invoke(c, why, dtss_private_cpp_join);
 	}
 
 #ifdef DTSS_EXCEPTIONS
@@ -1537,11 +1537,11 @@ class node
 
 		request.size = sizeof request;
 		c.answers_to(take);
-		invoke(c, why, dtss_cpp_ask, &request);
+		invoke(c, why, dtss_private_cpp_ask, &request);
 	}
 
 	/* Returns the last task that the function has read. */
-	task_info read(decltype(&dtss_cpp_read) function, std::uint64_t id, problem &why)
+	task_info read(decltype(&dtss_private_cpp_read) function, std::uint64_t id, problem &why)
 	{
 		task_info found;
 		auto take = [&found](const dtss_answer &answer, dtss_node *from) {
@@ -1562,7 +1562,7 @@ class node
 		detail::call c;
 
 		c.answers_to(take);
-		invoke(c, why, dtss_cpp_submit, &spec, inputs.data(), inputs.size(), detach);
+		invoke(c, why, dtss_private_cpp_submit, &spec, inputs.data(), inputs.size(), detach);
 		return id;
 	}
 	std::uint64_t submit_task(const task &t, problem &why)
@@ -1600,7 +1600,7 @@ class node
 		workers.has_handler = names ? detail::worker::has_handler : nullptr;
 		workers.release = detail::worker::release;
 		workers.may_decline = detail::program_declines();
-		invoke(c, why, dtss_cpp_work, &workers);
+		invoke(c, why, dtss_private_cpp_work, &workers);
 #ifdef DTSS_EXCEPTIONS
 		if (why) /* Without exceptions, join() reports this error. */
 			throw error(why);
@@ -1675,12 +1675,12 @@ class events
 		const dtss_cpp_event_maker maker = { sizeof maker, &maker_, detail::event_maker::make,
 						     detail::event_maker::release };
 
-		fd_ = std::max(dtss_cpp_events_open(&own_, &maker), -1);
+		fd_ = std::max(dtss_private_cpp_events_open(&own_, &maker), -1);
 	}
 	~events()
 	{
 		if (own_ != nullptr)
-			dtss_cpp_events_close(own_);
+			dtss_private_cpp_events_close(own_);
 	}
 	events(const events &) = delete;
 	events &operator=(const events &) = delete;
@@ -1702,8 +1702,8 @@ class events
 	/* Returns true and the oldest unread event, or false if there is none. */
 	bool next(event &e)
 	{
-		const std::unique_ptr<event> oldest(own_ != nullptr ? static_cast<event *>(dtss_cpp_events_next(own_)) :
-								      nullptr);
+		const std::unique_ptr<event> oldest(
+			own_ != nullptr ? static_cast<event *>(dtss_private_cpp_events_next(own_)) : nullptr);
 
 		if (oldest)
 			e = std::move(*oldest);
@@ -1715,7 +1715,7 @@ class events
 	{
 		dtss_cpp_node *handle = jobs_.state_ != nullptr ? jobs_.state_->handle : nullptr;
 
-		return own_ != nullptr && dtss_cpp_events_begin(own_, handle, type, id) == 0;
+		return own_ != nullptr && dtss_private_cpp_events_begin(own_, handle, type, id) == 0;
 	}
 
 	node &jobs_;

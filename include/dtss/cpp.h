@@ -40,7 +40,7 @@ struct dtss_cpp_call {
 	char message[DTSS_CPP_ERROR_MAX];
 };
 
-/* The node borrows the strings of options and files, and their arrays, until dtss_cpp_close() returns 0. */
+/* The node borrows the strings of options and files, and their arrays, until dtss_private_cpp_close() returns 0. */
 struct dtss_cpp_config {
 	size_t size;
 	const char *location;
@@ -55,7 +55,7 @@ struct dtss_cpp_config {
 	uint32_t (*app_reason)(void);
 };
 
-/* An attempt whose handler is about to run. It belongs to the library, and is valid until dtss_cpp_finish(). */
+/* An attempt whose handler is about to run. It belongs to the library, and is valid until dtss_private_cpp_finish(). */
 struct dtss_cpp_attempt {
 	size_t size;
 	uint64_t task;
@@ -75,7 +75,7 @@ struct dtss_cpp_workers {
 	size_t size;
 	void *const *contexts; /* one for each thread */
 	size_t count;
-	/* Runs the handler, and then calls dtss_cpp_finish(). */
+	/* Runs the handler, and then calls dtss_private_cpp_finish(). */
 	void (*run)(void *ctx, struct dtss_cpp_attempt *attempt);
 	/* Returns 1 if there is a handler for this name. Any thread may call it. NULL: one function gets all tasks. */
 	int (*has_handler)(void *ctx, const char *name);
@@ -90,7 +90,7 @@ struct dtss_cpp_events;
 /* Turns what that thread has read into the program's events. */
 struct dtss_cpp_event_maker {
 	size_t size;
-	struct dtss_cpp_call *call; /* The thread uses it for all its calls, until dtss_cpp_events_close(). */
+	struct dtss_cpp_call *call; /* The thread uses it for all its calls, until dtss_private_cpp_events_close(). */
 	/*
 	 * Returns a new event of an enum dtss_app_event_type, and never NULL. It gets the ctx of call, and error is the result of
 	 * that call. has_task is 1 if the last task that on_answer has received belongs to the event.
@@ -106,84 +106,87 @@ extern "C" {
 /* ---- nodes ---- */
 
 /* Takes ownership of the store and the transport in the options, even if it fails. */
-DTSS_API int dtss_cpp_open(struct dtss_cpp_node **ret_node, const struct dtss_cpp_config *config,
-			   struct dtss_cpp_call *call);
+DTSS_API int dtss_private_cpp_open(struct dtss_cpp_node **ret_node, const struct dtss_cpp_config *config,
+				   struct dtss_cpp_call *call);
 /*
  * Stops the node, waits for its handlers, and frees it. Returns DTSS_E_BUSY if threads may still use the node and all that it
  * has borrowed: in one of its handlers, which may be calling exit(), and in a forked child.
  */
-DTSS_API int dtss_cpp_close(struct dtss_cpp_node *node);
+DTSS_API int dtss_private_cpp_close(struct dtss_cpp_node *node);
 /* Sends any request of dtss_node_request(3), and waits for the response. */
-DTSS_API int dtss_cpp_ask(struct dtss_cpp_node *node, const struct dtss_request *request, struct dtss_cpp_call *call);
+DTSS_API int dtss_private_cpp_ask(struct dtss_cpp_node *node, const struct dtss_request *request,
+				  struct dtss_cpp_call *call);
 
 /* ---- tasks ---- */
 
 /* Submits a task, on behalf of the calling handler. If there are inputs, the payload must refer to exactly these sorted IDs. */
-DTSS_API int dtss_cpp_submit(struct dtss_cpp_node *node, const struct dtss_task_spec *spec, const uint64_t *inputs,
-			     size_t input_count, int detach, struct dtss_cpp_call *call);
+DTSS_API int dtss_private_cpp_submit(struct dtss_cpp_node *node, const struct dtss_task_spec *spec,
+				     const uint64_t *inputs, size_t input_count, int detach,
+				     struct dtss_cpp_call *call);
 /* Returns 1 and the W3C trace context that a task inherits from the calling thread, or 0. The state may be "". */
-DTSS_API int dtss_cpp_trace_context(const char **ret_parent, const char **ret_state);
+DTSS_API int dtss_private_cpp_trace_context(const char **ret_parent, const char **ret_state);
 
 /*
  * In the next five functions, a task that did not succeed stands for its newest retry. on_answer gets the response to each
  * request about those tasks, and the last one counts.
  */
-DTSS_API int dtss_cpp_read(struct dtss_cpp_node *node, uint64_t task, struct dtss_cpp_call *call);
+DTSS_API int dtss_private_cpp_read(struct dtss_cpp_node *node, uint64_t task, struct dtss_cpp_call *call);
 /* Waits until the task has ended. DTSS_E_CLOSED: the node was stopped. DTSS_E_STATE: the wait would deadlock. */
-DTSS_API int dtss_cpp_wait(struct dtss_cpp_node *node, uint64_t task, struct dtss_cpp_call *call);
+DTSS_API int dtss_private_cpp_wait(struct dtss_cpp_node *node, uint64_t task, struct dtss_cpp_call *call);
 /* Waits likewise, and passes the result to on_value. DTSS_E_STATE also means that the task did not succeed. */
-DTSS_API int dtss_cpp_result(struct dtss_cpp_node *node, uint64_t task, struct dtss_cpp_call *call);
-DTSS_API int dtss_cpp_cancel(struct dtss_cpp_node *node, uint64_t task, struct dtss_cpp_call *call);
-DTSS_API int dtss_cpp_retry(struct dtss_cpp_node *node, uint64_t task, struct dtss_cpp_call *call);
+DTSS_API int dtss_private_cpp_result(struct dtss_cpp_node *node, uint64_t task, struct dtss_cpp_call *call);
+DTSS_API int dtss_private_cpp_cancel(struct dtss_cpp_node *node, uint64_t task, struct dtss_cpp_call *call);
+DTSS_API int dtss_private_cpp_retry(struct dtss_cpp_node *node, uint64_t task, struct dtss_cpp_call *call);
 
 /* ---- workers ---- */
 
-/* Starts more threads, also after a stop. Takes ownership of the contexts. dtss_cpp_join() repeats an error. */
-DTSS_API int dtss_cpp_work(struct dtss_cpp_node *node, const struct dtss_cpp_workers *workers,
-			   struct dtss_cpp_call *call);
+/* Starts more threads, also after a stop. Takes ownership of the contexts. dtss_private_cpp_join() repeats an error. */
+DTSS_API int dtss_private_cpp_work(struct dtss_cpp_node *node, const struct dtss_cpp_workers *workers,
+				   struct dtss_cpp_call *call);
 /* Starts no further attempt, and ends the waits for tasks that the node is not running. */
-DTSS_API void dtss_cpp_stop(struct dtss_cpp_node *node);
+DTSS_API void dtss_private_cpp_stop(struct dtss_cpp_node *node);
 /* Waits for a stop, the handlers and their outcomes. Returns the error that has stopped the worker, if there is one. */
-DTSS_API int dtss_cpp_join(struct dtss_cpp_node *node, struct dtss_cpp_call *call);
+DTSS_API int dtss_private_cpp_join(struct dtss_cpp_node *node, struct dtss_cpp_call *call);
 
 /* ---- attempts ---- */
 
 /* Returns 1 if the handler should return, and otherwise 0. */
-DTSS_API int dtss_cpp_stopping(struct dtss_cpp_attempt *attempt);
+DTSS_API int dtss_private_cpp_stopping(struct dtss_cpp_attempt *attempt);
 /* Reports progress without waiting. A long message is cut off. */
-DTSS_API int dtss_cpp_progress(struct dtss_cpp_attempt *attempt, uint64_t done, uint64_t total, const char *message,
-			       struct dtss_cpp_call *call);
+DTSS_API int dtss_private_cpp_progress(struct dtss_cpp_attempt *attempt, uint64_t done, uint64_t total,
+				       const char *message, struct dtss_cpp_call *call);
 /* Adds a warning to the outcome. Returns 0 or an error, as dtss_job_warn() does. */
-DTSS_API int dtss_cpp_warn(struct dtss_cpp_attempt *attempt, uint32_t reason, const char *detail);
+DTSS_API int dtss_private_cpp_warn(struct dtss_cpp_attempt *attempt, uint32_t reason, const char *detail);
 /* Passes the result of each dependency to on_value, in the order of the specification. */
-DTSS_API int dtss_cpp_dependency_results(struct dtss_cpp_attempt *attempt, struct dtss_cpp_call *call);
+DTSS_API int dtss_private_cpp_dependency_results(struct dtss_cpp_attempt *attempt, struct dtss_cpp_call *call);
 /*
  * Passes the value of a completed step to on_value, or else calls run_step and records its value. If run_step fails, the result
  * is DTSS_E_FAILED, and the name may be used again. The name is relative to the step that the calling thread is running.
  */
-DTSS_API int dtss_cpp_step(struct dtss_cpp_attempt *attempt, const char *name, struct dtss_cpp_call *call);
+DTSS_API int dtss_private_cpp_step(struct dtss_cpp_attempt *attempt, const char *name, struct dtss_cpp_call *call);
 /*
  * Ends the attempt, and stores its outcome in the background. facts has the handler's decision, and is_interrupted if the
  * handler has failed with DTSS_E_CLOSED; the library adds what it has observed. result may be NULL. In a child that the handler
  * has forked, this function exits the process.
  */
-DTSS_API void dtss_cpp_finish(struct dtss_cpp_attempt *attempt, const struct dtss_attempt_facts *facts,
-			      const char *result, size_t result_len);
+DTSS_API void dtss_private_cpp_finish(struct dtss_cpp_attempt *attempt, const struct dtss_attempt_facts *facts,
+				      const char *result, size_t result_len);
 
-/* ---- event loops: only dtss_cpp_events_close() blocks ---- */
+/* ---- event loops: only dtss_private_cpp_events_close() blocks ---- */
 
 /* Returns a descriptor that is readable while there is an unread event, or an error. */
-DTSS_API int dtss_cpp_events_open(struct dtss_cpp_events **ret_events, const struct dtss_cpp_event_maker *maker);
+DTSS_API int dtss_private_cpp_events_open(struct dtss_cpp_events **ret_events,
+					  const struct dtss_cpp_event_maker *maker);
 /* Completes the cancellations, and frees everything else. */
-DTSS_API void dtss_cpp_events_close(struct dtss_cpp_events *events);
+DTSS_API void dtss_private_cpp_events_close(struct dtss_cpp_events *events);
 /*
  * Cancels the task if type is DTSS_APP_CANCELLED, and watches it if type is DTSS_APP_PROGRESS. After a 0, exactly one last event
  * follows, which has DTSS_E_CLOSED if node is NULL. DTSS_E_FULL: DTSS_APP_PENDING_MAX calls are pending.
  */
-DTSS_API int dtss_cpp_events_begin(struct dtss_cpp_events *events, struct dtss_cpp_node *node, uint32_t type,
-				   uint64_t task);
+DTSS_API int dtss_private_cpp_events_begin(struct dtss_cpp_events *events, struct dtss_cpp_node *node, uint32_t type,
+					   uint64_t task);
 /* Returns the oldest unread event, which the caller then owns, or NULL. */
-DTSS_API void *dtss_cpp_events_next(struct dtss_cpp_events *events);
+DTSS_API void *dtss_private_cpp_events_next(struct dtss_cpp_events *events);
 
 #ifdef __cplusplus
 }

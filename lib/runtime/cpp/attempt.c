@@ -26,10 +26,10 @@ static void cpp_call_handler(struct cpp_attempt *attempt)
 	attempt->node->running++;
 	cpp_scope_set(&scope);
 	if (cpp_inputs_load(attempt, &failure, &text) == 0) {
-		pthread_sigmask(SIG_SETMASK, &thread->handler_mask, NULL); /* dtss_cpp_finish() undoes this. */
+		pthread_sigmask(SIG_SETMASK, &thread->handler_mask, NULL); /* dtss_private_cpp_finish() undoes this. */
 		thread->workers.run(thread->ctx, &attempt->view);
 	} else {
-		dtss_cpp_finish(&attempt->view, &failure, NULL, 0);
+		dtss_private_cpp_finish(&attempt->view, &failure, NULL, 0);
 	}
 	cpp_scope_set(NULL);
 	cpp_set_task(thread, 0);
@@ -73,8 +73,8 @@ static void cpp_overrule(struct dtss_attempt_facts *facts, uint32_t control, con
 	facts->message = text->message;
 }
 
-void dtss_cpp_finish(struct dtss_cpp_attempt *view, const struct dtss_attempt_facts *given, const char *result,
-		     size_t result_len)
+void dtss_private_cpp_finish(struct dtss_cpp_attempt *view, const struct dtss_attempt_facts *given, const char *result,
+			     size_t result_len)
 {
 	struct cpp_attempt *attempt = (struct cpp_attempt *)view;
 	struct dtss_attempt_facts facts;
@@ -108,15 +108,15 @@ void dtss_cpp_finish(struct dtss_cpp_attempt *view, const struct dtss_attempt_fa
 	hub_job_report(&attempt->job, facts, result, result_len);
 }
 
-int dtss_cpp_stopping(struct dtss_cpp_attempt *view)
+int dtss_private_cpp_stopping(struct dtss_cpp_attempt *view)
 {
 	const struct cpp_attempt *attempt = (struct cpp_attempt *)view;
 
 	return hub_is_inherited(attempt->node->pid) || hub_stopping(attempt->job.hub, view->fence) != 0;
 }
 
-int dtss_cpp_progress(struct dtss_cpp_attempt *view, uint64_t done, uint64_t total, const char *message,
-		      struct dtss_cpp_call *call)
+int dtss_private_cpp_progress(struct dtss_cpp_attempt *view, uint64_t done, uint64_t total, const char *message,
+			      struct dtss_cpp_call *call)
 {
 	const struct cpp_attempt *attempt = (struct cpp_attempt *)view;
 	size_t len = strnlen(message, DTSS_PROGRESS_MESSAGE_LEN_MAX);
@@ -133,7 +133,7 @@ int dtss_cpp_progress(struct dtss_cpp_attempt *view, uint64_t done, uint64_t tot
 	return cpp_fail(call, rc, "progress %" PRIu64 " of %" PRIu64 ": %s", done, total, dtss_strerror(rc));
 }
 
-int dtss_cpp_warn(struct dtss_cpp_attempt *view, uint32_t reason, const char *detail)
+int dtss_private_cpp_warn(struct dtss_cpp_attempt *view, uint32_t reason, const char *detail)
 {
 	const struct cpp_attempt *attempt = (struct cpp_attempt *)view;
 

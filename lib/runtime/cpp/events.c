@@ -89,7 +89,7 @@ static void *cpp_events_serve(const struct dtss_cpp_event_maker *maker, struct c
 	if (rc == 0 && pending->type == DTSS_APP_PROGRESS)
 		return cpp_events_look(maker, pending);
 	if (rc == 0)
-		rc = dtss_cpp_cancel(pending->node, pending->task, call);
+		rc = dtss_private_cpp_cancel(pending->node, pending->task, call);
 	if (pending->type == DTSS_APP_PROGRESS)
 		pending->type = DTSS_APP_FINISHED;
 	return maker->make(call->ctx, pending->type, pending->task, rc, 0);
@@ -154,7 +154,7 @@ static void cpp_events_free(struct dtss_cpp_events *events)
 	free(events);
 }
 
-int dtss_cpp_events_open(struct dtss_cpp_events **ret_events, const struct dtss_cpp_event_maker *maker)
+int dtss_private_cpp_events_open(struct dtss_cpp_events **ret_events, const struct dtss_cpp_event_maker *maker)
 {
 	struct dtss_cpp_events *events = calloc(1, sizeof *events);
 	pthread_condattr_t clock;
@@ -176,7 +176,7 @@ int dtss_cpp_events_open(struct dtss_cpp_events **ret_events, const struct dtss_
 	return events->pipe[0];
 }
 
-void dtss_cpp_events_close(struct dtss_cpp_events *events)
+void dtss_private_cpp_events_close(struct dtss_cpp_events *events)
 {
 	pthread_mutex_lock(&events->lock);
 	events->closing = 1;
@@ -186,7 +186,8 @@ void dtss_cpp_events_close(struct dtss_cpp_events *events)
 	cpp_events_free(events);
 }
 
-int dtss_cpp_events_begin(struct dtss_cpp_events *events, struct dtss_cpp_node *node, uint32_t type, uint64_t task)
+int dtss_private_cpp_events_begin(struct dtss_cpp_events *events, struct dtss_cpp_node *node, uint32_t type,
+				  uint64_t task)
 {
 	struct cpp_pending *pending;
 	int is_full;
@@ -212,7 +213,7 @@ int dtss_cpp_events_begin(struct dtss_cpp_events *events, struct dtss_cpp_node *
 	return is_full ? DTSS_E_FULL : 0;
 }
 
-void *dtss_cpp_events_next(struct dtss_cpp_events *events)
+void *dtss_private_cpp_events_next(struct dtss_cpp_events *events)
 {
 	struct cpp_pending *pending;
 	void *event = NULL;

@@ -37,7 +37,7 @@ struct dtss_cpp_node {
 	size_t tag_count;
 	char prefetch_tag[DTSS_TAG_LEN_MAX + 1];
 	atomic_int stopped;   /* It changes under both offer_lock and lock. */
-	atomic_uint stops;    /* the calls of dtss_cpp_stop() */
+	atomic_uint stops;    /* the calls of dtss_private_cpp_stop() */
 	atomic_int abandoned; /* 1: a handler has closed the node */
 	atomic_int running;   /* handlers */
 	pthread_mutex_t join_lock, offer_lock;
@@ -162,7 +162,7 @@ void cpp_abandon(struct dtss_cpp_node *node);
 void cpp_run(struct cpp_thread *thread, struct hub_work *work);
 /*
  * Puts results in place of the payload's references. After an error, the handler must not run, and *ret_failure has the facts
- * for dtss_cpp_finish(). Their message is in ret_text.
+ * for dtss_private_cpp_finish(). Their message is in ret_text.
  */
 int cpp_inputs_load(struct cpp_attempt *attempt, struct dtss_attempt_facts *ret_failure,
 		    struct dtss_cpp_call *ret_text);

@@ -27,7 +27,7 @@ static int cpp_reader_open(struct cpp_attempt *attempt, struct dtss_cpp_node **r
 static void cpp_reader_close(const struct cpp_attempt *attempt, struct dtss_cpp_node *reader)
 {
 	if (reader != attempt->node)
-		(void)dtss_cpp_close(reader);
+		(void)dtss_private_cpp_close(reader);
 }
 
 /* If an input failed, was retried and was then removed, only the dependencies of spec lead to its retry. */
@@ -69,7 +69,7 @@ static int cpp_input_read(struct cpp_attempt *attempt, struct dtss_cpp_node *rea
 	return rc;
 }
 
-int dtss_cpp_dependency_results(struct dtss_cpp_attempt *view, struct dtss_cpp_call *call)
+int dtss_private_cpp_dependency_results(struct dtss_cpp_attempt *view, struct dtss_cpp_call *call)
 {
 	struct cpp_attempt *attempt = (struct cpp_attempt *)view;
 	struct dtss_cpp_node *reader;
@@ -173,7 +173,7 @@ static int cpp_inputs_replace(struct cpp_attempt *attempt, struct dtss_cpp_call 
 	if (rc == DTSS_E_TOO_BIG)
 		return cpp_fail(call, rc, "the results that are inputs of this task exceed %d bytes in total",
 				INPUTS_BYTES_MAX);
-	if (rc == 0 && attempt->job.stalled && dtss_cpp_stopping(&attempt->view))
+	if (rc == 0 && attempt->job.stalled && dtss_private_cpp_stopping(&attempt->view))
 		return cpp_fail(call, DTSS_E_FENCED, "the attempt was stopped while it read its inputs");
 	return rc;
 }

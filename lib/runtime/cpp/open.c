@@ -105,7 +105,8 @@ static int cpp_import(struct dtss_cpp_node *node, const struct dtss_cpp_config *
 	return cpp_check_worker(&node->options, call);
 }
 
-int dtss_cpp_open(struct dtss_cpp_node **ret_node, const struct dtss_cpp_config *config, struct dtss_cpp_call *call)
+int dtss_private_cpp_open(struct dtss_cpp_node **ret_node, const struct dtss_cpp_config *config,
+			  struct dtss_cpp_call *call)
 {
 	struct dtss_cpp_node *node = calloc(1, sizeof *node);
 	int rc = node != NULL ? cpp_import(node, config, call) : cpp_fail_about(call, DTSS_E_NOMEM, "");
@@ -138,7 +139,7 @@ int cpp_reopen(struct dtss_cpp_node **ret_node, const struct dtss_cpp_node *node
 	options.store_bytes_max = 0;
 	config.options = &options;
 	config.app_connect = NULL;
-	return dtss_cpp_open(ret_node, &config, call);
+	return dtss_private_cpp_open(ret_node, &config, call);
 }
 
 /* A forked child has a copy of the node without its threads, and possibly with its locks taken, so it never touches those. */
@@ -172,7 +173,7 @@ int cpp_leave(const struct dtss_cpp_node *node, int rc)
 	return caller != NULL ? hub_job_note(&caller->job, rc) : rc;
 }
 
-int dtss_cpp_close(struct dtss_cpp_node *node)
+int dtss_private_cpp_close(struct dtss_cpp_node *node)
 {
 	struct dtss_cpp_node *own = node;
 	const int is_inherited = hub_is_inherited(node->pid);
@@ -185,7 +186,7 @@ int dtss_cpp_close(struct dtss_cpp_node *node)
 		cpp_abandon(own);
 		return DTSS_E_BUSY;
 	}
-	dtss_cpp_stop(own);
+	dtss_private_cpp_stop(own);
 	cpp_join_threads(own);
 	cpp_node_free(own);
 	return is_inherited ? DTSS_E_BUSY : 0;

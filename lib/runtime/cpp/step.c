@@ -159,7 +159,7 @@ static int cpp_step_run(struct cpp_attempt *attempt, const char *full, struct dt
 	size_t len = 0;
 	int rc;
 
-	if (dtss_cpp_stopping(&attempt->view))
+	if (dtss_private_cpp_stopping(&attempt->view))
 		return cpp_fail(
 			call, DTSS_E_FENCED,
 			"step \"%s\" was not started: the task was cancelled, has timed out or has lost its lease",
@@ -195,7 +195,7 @@ static int cpp_step_resume(struct cpp_attempt *attempt, const char *full, const 
 	return 0;
 }
 
-int dtss_cpp_step(struct dtss_cpp_attempt *view, const char *name, struct dtss_cpp_call *call)
+int dtss_private_cpp_step(struct dtss_cpp_attempt *view, const char *name, struct dtss_cpp_call *call)
 {
 	struct cpp_attempt *attempt = (struct cpp_attempt *)view;
 	const struct cpp_scope *outer = cpp_scope_get();

@@ -66,7 +66,7 @@ static int cpp_send(struct dtss_cpp_node *node, const struct dtss_request *sent,
 	return cpp_asked(&ask, rc, call);
 }
 
-int dtss_cpp_ask(struct dtss_cpp_node *node, const struct dtss_request *request, struct dtss_cpp_call *call)
+int dtss_private_cpp_ask(struct dtss_cpp_node *node, const struct dtss_request *request, struct dtss_cpp_call *call)
 {
 	struct dtss_request copy;
 	const int rc = cpp_enter(&node, call);
@@ -119,8 +119,8 @@ static void cpp_explain_conflict(struct dtss_cpp_node *node, const struct dtss_t
 		       spec->key != NULL ? spec->key : "", call->conflict, difference, dtss_strerror(DTSS_E_CONFLICT));
 }
 
-int dtss_cpp_submit(struct dtss_cpp_node *node, const struct dtss_task_spec *spec, const uint64_t *inputs,
-		    size_t input_count, int detach, struct dtss_cpp_call *call)
+int dtss_private_cpp_submit(struct dtss_cpp_node *node, const struct dtss_task_spec *spec, const uint64_t *inputs,
+			    size_t input_count, int detach, struct dtss_cpp_call *call)
 {
 	struct dtss_request request = { .type = DTSS_REQUEST_SUBMIT, .u.submit = { spec, 1 } };
 	const struct cpp_attempt *caller;
@@ -170,7 +170,7 @@ int cpp_latest(struct dtss_cpp_node *node, uint64_t id, struct cpp_task *ret_tas
 	return rc < 0 ? rc : 0;
 }
 
-int dtss_cpp_read(struct dtss_cpp_node *node, uint64_t task, struct dtss_cpp_call *call)
+int dtss_private_cpp_read(struct dtss_cpp_node *node, uint64_t task, struct dtss_cpp_call *call)
 {
 	const int rc = cpp_enter(&node, call);
 	struct cpp_task latest;
@@ -201,7 +201,7 @@ int cpp_result_of(struct dtss_cpp_node *node, const struct cpp_task *end, struct
 
 /* ---- changing ---- */
 
-int dtss_cpp_cancel(struct dtss_cpp_node *node, uint64_t task, struct dtss_cpp_call *call)
+int dtss_private_cpp_cancel(struct dtss_cpp_node *node, uint64_t task, struct dtss_cpp_call *call)
 {
 	struct cpp_task latest;
 	int rc = cpp_enter(&node, call);
@@ -217,7 +217,7 @@ int dtss_cpp_cancel(struct dtss_cpp_node *node, uint64_t task, struct dtss_cpp_c
 	return cpp_leave(node, rc < 0 ? rc : 0);
 }
 
-int dtss_cpp_retry(struct dtss_cpp_node *node, uint64_t task, struct dtss_cpp_call *call)
+int dtss_private_cpp_retry(struct dtss_cpp_node *node, uint64_t task, struct dtss_cpp_call *call)
 {
 	struct cpp_task latest;
 	const struct hub_task *found = &latest.task;

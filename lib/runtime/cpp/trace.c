@@ -36,7 +36,7 @@ static const char *cpp_trace_value(const char *header, const char *variable)
 	return value != NULL ? value : "";
 }
 
-int dtss_cpp_trace_context(const char **ret_parent, const char **ret_state)
+int dtss_private_cpp_trace_context(const char **ret_parent, const char **ret_state)
 {
 	const char *parent = cpp_trace_value("traceparent", "TRACEPARENT");
 

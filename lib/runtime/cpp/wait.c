@@ -152,7 +152,7 @@ static int cpp_wait_for(struct dtss_cpp_node *node, uint64_t task, struct cpp_ta
 	return rc;
 }
 
-int dtss_cpp_wait(struct dtss_cpp_node *node, uint64_t task, struct dtss_cpp_call *call)
+int dtss_private_cpp_wait(struct dtss_cpp_node *node, uint64_t task, struct dtss_cpp_call *call)
 {
 	const int rc = cpp_enter(&node, call);
 	struct cpp_task end;
@@ -160,7 +160,7 @@ int dtss_cpp_wait(struct dtss_cpp_node *node, uint64_t task, struct dtss_cpp_cal
 	return rc < 0 ? rc : cpp_leave(node, cpp_wait_for(node, task, &end, call));
 }
 
-int dtss_cpp_result(struct dtss_cpp_node *node, uint64_t task, struct dtss_cpp_call *call)
+int dtss_private_cpp_result(struct dtss_cpp_node *node, uint64_t task, struct dtss_cpp_call *call)
 {
 	struct cpp_task end = { 0 };
 	int rc = cpp_enter(&node, call);

@@ -14,7 +14,7 @@ static int cpp_offer(struct dtss_cpp_node *node, uint32_t slots)
 	return hub_slots(node->hub, slots, slots > 0 ? node->tags : NULL, node->tag_count, 0);
 }
 
-/* With offer_lock. failure is the error for dtss_cpp_join(), or 0. */
+/* With offer_lock. failure is the error for dtss_private_cpp_join(), or 0. */
 static void cpp_stop_locked(struct dtss_cpp_node *node, int failure)
 {
 	int has_threads;
@@ -40,7 +40,7 @@ static void cpp_stop_because(struct dtss_cpp_node *node, int failure)
 	pthread_mutex_unlock(&node->offer_lock);
 }
 
-void dtss_cpp_stop(struct dtss_cpp_node *node)
+void dtss_private_cpp_stop(struct dtss_cpp_node *node)
 {
 	struct dtss_cpp_call ignored = { .size = sizeof ignored };
 
@@ -64,7 +64,7 @@ void cpp_abandon(struct dtss_cpp_node *node)
 	cpp_flush(node);
 }
 
-/* Returns 1 if the thread has to exit. The locks keep dtss_cpp_work() from counting on a thread that is about to do so. */
+/* Returns 1 if the thread has to exit. The locks keep cpp_threads_start() from counting on a thread that is about to do so. */
 static int cpp_thread_exits(struct cpp_thread *thread)
 {
 	struct dtss_cpp_node *node = thread->node;
@@ -148,7 +148,8 @@ static int cpp_threads_start(struct dtss_cpp_node *node, const struct dtss_cpp_w
 	return rc;
 }
 
-int dtss_cpp_work(struct dtss_cpp_node *node, const struct dtss_cpp_workers *workers, struct dtss_cpp_call *call)
+int dtss_private_cpp_work(struct dtss_cpp_node *node, const struct dtss_cpp_workers *workers,
+			  struct dtss_cpp_call *call)
 {
 	struct dtss_cpp_workers copy;
 	size_t started = 0;
@@ -165,7 +166,7 @@ int dtss_cpp_work(struct dtss_cpp_node *node, const struct dtss_cpp_workers *wor
 	return rc;
 }
 
-/* The threads stay in the list while they run, and dtss_cpp_work() may add others in front of them. */
+/* The threads stay in the list while they run, and dtss_private_cpp_work() may add others in front of them. */
 void cpp_join_threads(struct dtss_cpp_node *node)
 {
 	struct cpp_thread *first, **link = &node->threads;
@@ -190,7 +191,7 @@ void cpp_join_threads(struct dtss_cpp_node *node)
 	}
 }
 
-int dtss_cpp_join(struct dtss_cpp_node *node, struct dtss_cpp_call *call)
+int dtss_private_cpp_join(struct dtss_cpp_node *node, struct dtss_cpp_call *call)
 {
 	int rc = cpp_enter(&node, call);
 
