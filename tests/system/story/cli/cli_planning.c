@@ -9,6 +9,7 @@ Suite *suite_story_cli_planning(void);
 START_TEST(eta_prints_times_or_the_reason_for_having_none)
 {
 	cluster_agent(&c, CLUSTER_SAME, "w", NULL);
+	cluster_agent_online(&c, "w");
 	expect_output("dtss submit --name n --in 2h true; dtss eta 1",
 		      ", in 1h59m\nfinish: unknown\nnote:   too little history");
 	expect_output("dtss submit --wait --name n --array 1-3 true; dtss eta 1",

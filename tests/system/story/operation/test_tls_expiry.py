@@ -227,6 +227,7 @@ def shared_token(site: Installation) -> None:
     site.run(f"dtss run --queue a --on {host} -- echo hello", "hello\n")
     site.run(f"kill -USR2 {pool.pid}")
     pool.prints("re-executed as version")
+    site.until("dtss workers | grep -qw online")  # It is suspicious until it has reconnected.
     site.run("dtss workers | cut -f 1,2", f"pool~{host}\tonline\n")
     require("rejected" not in pool.log(), pool.log())
     pool.stop()
