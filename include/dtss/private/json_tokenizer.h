@@ -105,7 +105,7 @@ static inline struct json_span json_token_contents(struct json_span token)
 /* Returns 1 for an opening bracket, -1 for a closing one, and 0 for any other token. */
 static inline int json_depth_change(struct json_span token)
 {
-	const char first = token.at < token.end ? *token.at : '\0';
+	const int first = token.at < token.end ? (unsigned char)*token.at : 0;
 
 	return (first == '[' || first == '{') - (first == ']' || first == '}');
 }
