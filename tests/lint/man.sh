@@ -19,7 +19,7 @@ awk -f pkgconfig/manual.awk man/*.3 | grep -iv '/man3/dtss' | sed 's/.*:/man: ma
 section() { awk -v name="$1" '/^\.Sh /{ on = substr($0, 5) == name; next } on' "$2"; }
 
 for page in man/*.3; do section NAME "$page" | sed -n 's/^\.Nm \(dtss_[a-z0-9_]*\).*/\1/p'; done | LC_ALL=C sort >"$tmp/named"
-sed -n 's/^[ \t]*\(dtss_[a-z0-9_]*\);.*/\1/p' lib/*.map | grep -vE '^dtss_(private|cpp)_' | LC_ALL=C sort >"$tmp/exported"
+sed -n 's/^[ \t]*\(dtss_[a-z0-9_]*\);.*/\1/p' lib/*.map | grep -v '^dtss_private_' | LC_ALL=C sort >"$tmp/exported"
 LC_ALL=C uniq -d "$tmp/named" | sed 's/.*/man: & is documented by more than one page/' | grep . && code=1
 LC_ALL=C comm -13 "$tmp/named" "$tmp/exported" | sed 's/.*/man: & has no page/' | grep . && code=1
 LC_ALL=C comm -23 "$tmp/named" "$tmp/exported" | sed 's/.*/man: & has a page and is not exported/' | grep . && code=1
