@@ -17,7 +17,7 @@ jobs:
           init-shell: none
       - uses: actions/checkout@v4
         with:
-          fetch-depth: 0 # make lint and make check-released read the files of the last release.
+          fetch-depth: 0 # make lint and make check-mixed read the files of the last release.
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: .ci/run
   readme: # The README's two commands, as an ordinary user with sudo.

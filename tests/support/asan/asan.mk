@@ -34,7 +34,7 @@ with_sanitizers = DTSS_BUILD=$(abspath $(asan_build)) DTSS_PYTHON=$(abspath $(as
 check-asan: asan-programs $(BUILD)/supervise $(if $(SUITES),$(BUILD)/check,$(BUILD)/check-asan $(if $(TESTS),,asan-app))
 	@$(test_environment) $(with_sanitizers) $(call run_suites,asan)
 
-# The tests that fork are skipped here, so the suite python runs in every turn too.
+# The tests that fork are skipped here; the suite python runs them.
 check-python-asan: asan-programs $(BUILD)/supervise
 	@$(test_environment) PYTHONPATH=$(abspath $(asan_build))/python $(with_sanitizers) $(run_package_tests)
 

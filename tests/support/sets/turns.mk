@@ -6,7 +6,7 @@
 
 turn_0 := story/agent story/share
 turn_1 := story/cli story/cli_flow story/cli_apply story/cli_earlier
-turn_2 := python containers
+turn_2 := containers
 turn_3 := story/app story/app_cluster story/wrappers files
 turn_count := 4
 
