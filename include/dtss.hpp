@@ -27,7 +27,6 @@
 #include <deque>
 #include <exception>
 #include <functional>
-#include <initializer_list>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -192,9 +191,15 @@ struct task {
 	{
 	}
 
-	/* Makes another task a dependency. Put the returned reference into the payload: the handler gets the result there. */
-	std::string input(std::uint64_t id)
+	/*
+	 * Makes another task a dependency. Put the returned reference into the payload: the handler gets the result there.
+	 * It is a template so that it does not match a list in braces.
+	 */
+	template <class T, class = typename std::enable_if<std::is_convertible<const T &, std::uint64_t>::value>::type>
+	std::string input(const T &task_id)
 	{
+		const std::uint64_t id = static_cast<std::uint64_t>(task_id);
+
 		inputs.insert(id);
 		return "{\"$job\":" + std::to_string(id) + "}";
 	}
@@ -207,10 +212,11 @@ struct task {
 			list += (list.empty() ? "" : ",") + input(id);
 		return "[" + list + "]";
 	}
-	/* Without this overload, a list of one ID would select the first one, and would not become an array. */
-	std::string input(std::initializer_list<std::uint64_t> ids)
+	/* The same for a list in braces. One ID in braces could mean either the result or an array, so it is refused. */
+	template <std::size_t N> std::string input(const std::uint64_t (&ids)[N])
 	{
-		return input(std::vector<std::uint64_t>(ids));
+		static_assert(N > 1, "omit the braces to get one result, or pass a std::vector to get an array");
+		return input(std::vector<std::uint64_t>(ids, ids + N));
 	}
 };
 

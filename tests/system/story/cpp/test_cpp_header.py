@@ -10,13 +10,21 @@ def compile_main(body):
                           capture_output=True, text=True, check=False)
 
 
+def first_error(body):
+    return next(line for line in compile_main(body).stderr.splitlines() if "error:" in line)
+
+
 def test_a_list_of_any_length_becomes_an_array():
-    compiler = compile_main('dtss::task t("t"); std::cout << t.input(7) << t.input({ 7 }) << t.input({ 7, 8 });')
+    compiler = compile_main('dtss::task t("t"); const std::atomic<std::uint64_t> id{ 7 };'
+                            "std::cout << t.input(id) << t.input(std::vector<std::uint64_t>{ 7 }) << t.input({ id, 8 });")
     assert compiler.returncode == 0, compiler.stderr
     assert subprocess.check_output(["./main"], text=True) == '{"$job":7}[{"$job":7}][{"$job":7},{"$job":8}]'
 
 
+def test_one_id_in_braces_is_refused():
+    assert "omit the braces" in first_error('std::uint64_t id = 7; dtss::task("t").input({ id });')
+
+
 def test_a_step_without_a_value_is_explained():
-    compiler = compile_main('dtss::open(":memory:").work(1, [](dtss::attempt &a) { a.step("x", [] {}); });')
-    first_error = next(line for line in compiler.stderr.splitlines() if "error:" in line)
-    assert "a step must return a string" in first_error
+    error = first_error('dtss::open(":memory:").work(1, [](dtss::attempt &a) { a.step("x", [] {}); });')
+    assert "a step must return a string" in error
