@@ -31,6 +31,7 @@
 #include <dtss/cell_map.h>
 #include <dtss/conform.h>
 #include <dtss/connection.h>
+#include <dtss/durable.h>
 #include <dtss/forecast.h>
 #include <dtss/link.h>
 #include <dtss/raft.h>

@@ -37,6 +37,7 @@ var (
 	ErrDenied      = known(-29, "DENIED", "permission denied")
 	ErrCell        = known(-30, "CELL", "the store belongs to another cell")
 	ErrFailed      = known(-31, "FAILED", "the task did not succeed")
+	ErrSuspended   = known(-32, "SUSPENDED", "the job is being suspended, so its handler must return")
 )
 
 // The task states; see the man page dtss_task_states(7).
@@ -132,6 +133,10 @@ var taskReasons = map[uint32]struct{ code, text string }{
 	89: {"strict", "failed on a warning, because it is strict"},
 	90: {"evaluating", "evaluating its condition"},
 	91: {"index_cancelled", "an index was cancelled"},
+	92: {"suspended", "suspended"},
+	93: {"sleeping", "sleeping"},
+	94: {"awaiting_message", "waiting for a message"},
+	95: {"awaiting_jobs", "waiting for other jobs"},
 }
 
 var etaStatusNames = map[uint8]string{
@@ -179,6 +184,9 @@ var errorReasons = map[uint32]string{
 	226: "submitter_superseded",
 	227: "submits_itself",
 	228: "history_unknown",
+	229: "mailbox_full",
+	230: "too_many_waits",
+	231: "cannot_wait",
 }
 
 var warningCodes = map[uint32]string{
@@ -234,6 +242,8 @@ var warningCodes = map[uint32]string{
 	349: "unfinished_work",
 	350: "ignored_field",
 	351: "value_changed",
+	352: "many_suspensions",
+	353: "unreplayed_steps",
 }
 
 var subjectNames = map[uint32]string{

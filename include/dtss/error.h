@@ -40,7 +40,8 @@
 	X(DTSS_E_REPLACED, -28, "the store was removed, replaced or restored from a backup; open it again")            \
 	X(DTSS_E_DENIED, -29, "permission denied")                                                                     \
 	X(DTSS_E_CELL, -30, "the store belongs to another cell")                                                       \
-	X(DTSS_E_FAILED, -31, "the task did not succeed")
+	X(DTSS_E_FAILED, -31, "the task did not succeed")                                                              \
+	X(DTSS_E_SUSPENDED, -32, "the job is being suspended, so its handler must return")
 
 enum dtss_error {
 #define DTSS_ERROR_ENUM(name, value, text) name = value,

@@ -153,10 +153,21 @@
 #define DTSS_RESULT_LEN_MAX 2097152                      /* the result of an attempt */
 #define DTSS_RESULT_SMALL_MAX 65536                      /* A larger result is stored in another format. */
 #define DTSS_RESULT_CHUNK_MAX 2097156                    /* a result and its header, which a store gets at once */
-#define DTSS_STEP_VALUE_LEN_MAX 4096                     /* what a step leaves for the attempts after it */
-#define DTSS_STEPS_BYTES_MAX 1048576                     /* of all steps of a task: what one append may bring */
+#define DTSS_STEP_VALUE_LEN_MAX 4096                     /* the value of a struct dtss_step, as of a command's step */
+#define DTSS_STEPS_BYTES_MAX 1048576                     /* all such steps of a task */
+#define DTSS_JOB_STEP_LEN_MAX 2097152                    /* the value of a handler's step */
+#define DTSS_JOB_STEPS_BYTES_MAX 16777216                /* all step records of a job */
 #define DTSS_INPUT_MAX 9007199254740991                  /* the number of an input: what every reader of JSON keeps */
 #define DTSS_INPUT_FENCE(number) (UINT64_MAX - (number)) /* greater than that of any attempt */
+
+/* waits and messages */
+#define DTSS_MESSAGE_NAME_LEN_MAX 128
+#define DTSS_MESSAGE_VALUE_LEN_MAX 65536
+#define DTSS_MAILBOX_BYTES_MAX 1048576 /* the unread messages of a job */
+#define DTSS_MAILBOX_KEYS_MAX 1000     /* A job remembers the keys of this many messages. */
+#define DTSS_WAITS_MAX 64              /* the pending waits of a job */
+#define DTSS_WAIT_MS_MAX 3153600000000 /* a hundred years */
+#define DTSS_SUSPENSIONS_WARN 1000     /* A job gets a warning at this many suspensions. */
 
 /* progress */
 #define DTSS_PROGRESS_MAX 9007199254740991 /* done and total: every JSON reader keeps them */

@@ -8,6 +8,7 @@
 #include <dtss/audit.h>
 #include <dtss/cell.h>
 #include <dtss/cell_map.h>
+#include <dtss/durable.h>
 #include <dtss/forecast.h>
 #include <dtss/link.h>
 #include <dtss/run.h>
@@ -170,6 +171,9 @@ enum dtss_request_type {
 	DTSS_REQUEST_TIMEOUT = 43,  /* u.timeout */
 	DTSS_REQUEST_DESCRIBE_WORKER = 44 /* u.description */
 };
+#define DTSS_REQUEST_WAIT 45    /* u.wait */
+#define DTSS_REQUEST_SEND 46    /* u.send */
+#define DTSS_REQUEST_MAILBOX 47 /* u.task; the response is u.mailbox */
 
 enum dtss_many_flag {
 	DTSS_MANY_COUNT = 1,       /* only how many those are */
@@ -233,6 +237,8 @@ struct dtss_submitter {
 	dtss_task_id task; /* a task of the store that gets the request; 0: the submission comes from no attempt */
 	uint64_t fence;    /* the attempt's fencing token; 0 only if task is 0 */
 	uint64_t detach;   /* 1: accept the submission after a cancellation or a timeout too; otherwise 0 */
+	/* The step that will record this request. The scheduler then executes it once, whichever run repeats it. NULL: none */
+	const char *step;
 };
 
 /* Borrowed for the call. */
@@ -277,6 +283,8 @@ struct dtss_request {
 		const struct dtss_cell_request *cells;
 		const struct dtss_run_request *runs;
 		const struct dtss_usage_query *usage;
+		const struct dtss_wait *wait;
+		const struct dtss_send *send;
 		const struct dtss_queue_settings *queue_settings;
 		const struct dtss_limit_settings *limit_settings;
 		const struct dtss_limit_query *limit_query;
@@ -326,7 +334,7 @@ struct dtss_request {
 	const char *mark;
 	/* For RETRY, and not over a link. It fails if the task has been retried before. NULL: nothing changes. */
 	const struct dtss_retry_change *change;
-	/* For SUBMIT; otherwise zero. */
+	/* For SUBMIT and SEND; otherwise zero. */
 	struct dtss_submitter submitter;
 };
 
@@ -405,6 +413,9 @@ struct dtss_answer {
 		const struct dtss_cell_report *cells;
 		const struct dtss_run_page *runs;
 		const struct dtss_usage_report *usage;
+		const struct dtss_wait_result *wait;
+		struct dtss_send_result send;
+		const struct dtss_mailbox *mailbox;
 		struct {
 			const struct dtss_limit_view *const *views; /* sorted by key, then by owner */
 			size_t count;

@@ -46,10 +46,11 @@ struct dtss_outcome {
 
 /* A handler's own decision about the next attempt; see dtss_outcome_control(3). */
 enum dtss_control {
-	DTSS_CONTROL_NONE = 0,  /* The retry policy decides. */
-	DTSS_CONTROL_FATAL = 1, /* The task fails without further attempts. */
-	DTSS_CONTROL_RETRY = 2, /* The attempt counts as failed, and the delay replaces the backoff. */
-	DTSS_CONTROL_SNOOZE = 3 /* The task runs again after the delay, and the attempt does not count. */
+	DTSS_CONTROL_NONE = 0,   /* The retry policy decides. */
+	DTSS_CONTROL_FATAL = 1,  /* The task fails without further attempts. */
+	DTSS_CONTROL_RETRY = 2,  /* The attempt counts as failed, and the delay replaces the backoff. */
+	DTSS_CONTROL_SNOOZE = 3, /* The task runs again after the delay, and the attempt does not count. */
+	DTSS_CONTROL_SUSPEND = 4 /* Like a snooze, but it lasts until one of the run's pending waits is over. */
 };
 
 enum dtss_retry_action {

@@ -55,7 +55,11 @@
 	X(DTSS_REASON_RUNNING, 88, "running", "running")                                                               \
 	X(DTSS_REASON_STRICT, 89, "strict", "failed on a warning, because it is strict")                               \
 	X(DTSS_REASON_EVALUATING, 90, "evaluating", "evaluating its condition")                                        \
-	X(DTSS_REASON_INDEX_CANCELLED, 91, "index_cancelled", "an index was cancelled")
+	X(DTSS_REASON_INDEX_CANCELLED, 91, "index_cancelled", "an index was cancelled")                                \
+	X(DTSS_REASON_SUSPENDED, 92, "suspended", "suspended")                                                         \
+	X(DTSS_REASON_SLEEPING, 93, "sleeping", "sleeping")                                                            \
+	X(DTSS_REASON_AWAITING_MESSAGE, 94, "awaiting_message", "waiting for a message")                               \
+	X(DTSS_REASON_AWAITING_JOBS, 95, "awaiting_jobs", "waiting for other jobs")
 
 /* The reasons for errors have values from 200. */
 #define DTSS_ERROR_REASON_MAP(X)                                                                                       \
@@ -87,7 +91,10 @@
 	X(DTSS_REASON_SUBMITTER_TIMED_OUT, 225, "submitter_timed_out", "the submitting attempt has timed out")         \
 	X(DTSS_REASON_SUBMITTER_SUPERSEDED, 226, "submitter_superseded", "the submitting attempt was superseded")      \
 	X(DTSS_REASON_SUBMITS_ITSELF, 227, "submits_itself", "a unique task cannot submit itself")                     \
-	X(DTSS_REASON_HISTORY_UNKNOWN, 228, "history_unknown", "the scheduled time may have run already")
+	X(DTSS_REASON_HISTORY_UNKNOWN, 228, "history_unknown", "the scheduled time may have run already")              \
+	X(DTSS_REASON_MAILBOX_FULL, 229, "mailbox_full", "the job has too many unread messages")                       \
+	X(DTSS_REASON_TOO_MANY_WAITS, 230, "too_many_waits", "the job has too many pending waits")                     \
+	X(DTSS_REASON_CANNOT_WAIT, 231, "cannot_wait", "the task has an option that excludes waits")
 
 /* The reasons for warnings have values from 300 to 363; see <dtss/warning.h>. */
 #define DTSS_WARNING_MAP(X)                                                                                            \
@@ -144,7 +151,9 @@
 	X(DTSS_WARNING_STALE, 348, "stale", "some of its tasks were computed from outdated inputs")                    \
 	X(DTSS_WARNING_UNFINISHED_WORK, 349, "unfinished_work", "a condition may leave out work that was begun")       \
 	X(DTSS_WARNING_IGNORED_FIELD, 350, "ignored_field", "ran without a field that its worker does not know")       \
-	X(DTSS_WARNING_VALUE_CHANGED, 351, "value_changed", "a value was changed or not converted")
+	X(DTSS_WARNING_VALUE_CHANGED, 351, "value_changed", "a value was changed or not converted")                    \
+	X(DTSS_WARNING_MANY_SUSPENSIONS, 352, "many_suspensions", "it has been suspended very often")                  \
+	X(DTSS_WARNING_UNREPLAYED_STEPS, 353, "unreplayed_steps", "it ended without reaching some recorded steps")
 
 /* An error without a specific reason has a general one. For DTSS_E_BUSY, the code is "BUSY" and the wording dtss_strerror(). */
 #define DTSS_REASON_OF_ERROR(error) ((uint32_t)(1000 - (error)))

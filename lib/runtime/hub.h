@@ -53,6 +53,7 @@ struct hub_work {
 	struct hub_work *next;
 	const void *spec; /* the whole specification, encoded; NULL unless the hub keeps them */
 	size_t spec_len;
+	uint32_t history; /* enum dtss_steps_history */
 };
 
 /* It is allocated only for a response or a task that has warnings. Free it with hub_warnings_free(). */
@@ -250,6 +251,38 @@ int hub_steps(struct hub *hub, uint64_t task, uint64_t fence, struct hub_work **
  */
 int hub_record(struct hub *hub, uint64_t task, uint64_t fence, const struct dtss_step *steps, size_t count,
 	       uint64_t *offset);
+
+/* ---- the step records of one attempt: journal.c ---- */
+
+/* Any process that knows the attempt's fencing token can have its journal. The caller serializes the calls on one journal. */
+struct hub_journal;
+
+/* Reads the records of earlier attempts. history is that of struct hub_work. It waits for an outage to end. */
+int hub_journal_open(struct hub *hub, uint64_t task, uint64_t fence, uint32_t history,
+		     struct hub_journal **ret_journal);
+void hub_journal_close(struct hub_journal *journal);
+/* The records are in the order in which they were stored, and each is valid until hub_journal_close(). */
+size_t hub_journal_count(const struct hub_journal *journal);
+const struct dtss_step_record *hub_journal_at(const struct hub_journal *journal, size_t index);
+/* Returns the record with this name, or NULL. */
+const struct dtss_step_record *hub_journal_find(const struct hub_journal *journal, const char *name);
+/*
+ * Appends records with new names, and returns once they are durable. DTSS_E_TOO_BIG: they would exceed the job's limit.
+ * During an outage it keeps trying, until the attempt or the worker has to stop or DTSS_OUTAGE_MS_MAX has passed.
+ */
+int hub_journal_add(struct hub_journal *journal, const struct dtss_step_record *records, size_t count);
+/*
+ * Asks the scheduler about a wait that has no record, and fills in its task, fence and last_message. Returns an enum
+ * dtss_verdict or an error. A message or a timeout is recorded under wait->step before it returns. The caller records
+ * DTSS_VERDICT_JOBS_ENDED, together with the results.
+ */
+int hub_journal_wait(struct hub_journal *journal, const struct dtss_wait *wait, char *message);
+
+/* ---- messages: send.c ---- */
+
+/* Returns once the message is durable. submitter, timeout_ms and the errors of an outage are as for hub_submit(). */
+int hub_send(struct hub *hub, const struct dtss_send *send, const struct dtss_submitter *submitter, uint64_t timeout_ms,
+	     struct dtss_send_result *ret_result, char *message);
 
 /* ---- requests whose response is awaited in a second step: call.c ---- */
 
