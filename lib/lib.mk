@@ -180,8 +180,8 @@ $(BUILD)/libdtss-tls.so.$(version): LIBS += -pthread
 # The structs of the runtime are not ABI, so libdtss-app has its own copy of that code, as the Python package does.
 runtime_sources := $(sort $(wildcard lib/runtime/*.c))
 app_objects := $(call objects,$(call under,lib/runtime/app,*.c))
-app_shared_objects := $(call objects,$(runtime_sources) lib/base/size.c lib/base/sentence.c lib/codec/cut.c \
-	lib/codec/json_tokenizer.c lib/codec/packed/tags.c)
+app_shared_objects := $(call objects,$(runtime_sources) lib/base/hash.c lib/base/map.c lib/base/size.c \
+	lib/base/sentence.c lib/codec/cut.c lib/codec/json_tokenizer.c lib/codec/packed/tags.c)
 missing_app := $(missing_sqlite)$(filter LINK,$(omitted))
 $(app_objects): C99 := $(C11)
 $(BUILD)/private/libdtss-app.a: $(app_objects) $(app_shared_objects)

@@ -167,6 +167,8 @@ static int end_add(struct hub *h, struct hub_end *end, uint64_t now_ns)
 
 	if (end == NULL)
 		return DTSS_E_NOMEM;
+	if (end->suspends) /* The job's wait may be over already, and it cannot resume before this report. */
+		may_wait = 0;
 	if (!end->is_log) {
 		if (h->attempt_warnings != NULL)
 			hub_attempt_warnings_attach(h, end);
@@ -242,6 +244,7 @@ int hub_fail(struct hub *h, uint64_t task, uint64_t fence, const struct dtss_typ
 		free(end);
 		return rc;
 	}
+	end->suspends = outcome->circumstance == DTSS_CIRCUMSTANCE_SUSPENDED;
 	end->append.request.u.log_append.chunk.stream = DTSS_LOG_STDERR;
 	return end_report(h, end);
 }
@@ -267,6 +270,11 @@ int hub_classify(struct hub *h, uint64_t fence, struct dtss_attempt_facts *facts
 
 	/* The node replaces a cancellation with the real cause, such as a lost lease. */
 	facts->stop = stopping == 2 ? DTSS_CAUSE_TIMEOUT : stopping == 1 ? DTSS_CAUSE_CANCEL : DTSS_CAUSE_NONE;
+	/* The next run would continue a stream of steps whose end is unknown. */
+	if (facts->control == DTSS_CONTROL_SUSPEND && facts->outage != 0) {
+		facts->control = DTSS_CONTROL_NONE;
+		facts->exit_code = 1;
+	}
 	rc = dtss_attempt_classify(facts, ret_outcome);
 	return rc < 0 ? rc : ret_outcome->cause == DTSS_CAUSE_EXIT && ret_outcome->exit_code == 0;
 }

@@ -260,14 +260,16 @@ struct hub_journal;
 /* Reads the records of earlier attempts. history is that of struct hub_work. It waits for an outage to end. */
 int hub_journal_open(struct hub *hub, uint64_t task, uint64_t fence, uint32_t history,
 		     struct hub_journal **ret_journal);
-void hub_journal_close(struct hub_journal *journal);
+void hub_journal_close(struct hub_journal *journal); /* NULL is allowed. */
 /* The records are in the order in which they were stored, and each is valid until hub_journal_close(). */
 size_t hub_journal_count(const struct hub_journal *journal);
 const struct dtss_step_record *hub_journal_at(const struct hub_journal *journal, size_t index);
 /* Returns the record with this name, or NULL. */
 const struct dtss_step_record *hub_journal_find(const struct hub_journal *journal, const char *name);
 /*
- * Appends records with new names, and returns once they are durable. DTSS_E_TOO_BIG: they would exceed the job's limit.
+ * Appends records with distinct names, and returns once they are durable. DTSS_E_STATE: a name has a record already.
+ * DTSS_E_TOO_BIG: a value or all steps of the job would exceed their limit. Records that exceed 2 MiB together take several
+ * appends, and a crash may store only the first ones, so put a record that vouches for others last.
  * During an outage it keeps trying, until the attempt or the worker has to stop or DTSS_OUTAGE_MS_MAX has passed.
  */
 int hub_journal_add(struct hub_journal *journal, const struct dtss_step_record *records, size_t count);
@@ -346,7 +348,8 @@ void hub_free(struct hub_work *work);
 int hub_is_outage(int error); /* dtss_error_is_outage() for Python, which sees only these functions */
 /*
  * Like dtss_attempt_classify(), but first adds to *facts the stop request and whether the scheduler supports snoozes.
- * Returns 1 for a success, which is for hub_finish(), and 0 for an outcome for hub_fail().
+ * Returns 1 for a success, which is for hub_finish(), and 0 for an outcome for hub_fail(). DTSS_CONTROL_SUSPEND becomes an
+ * outage if facts->outage is set, which it must be after hub_journal_add() or hub_journal_wait() has returned an outage.
  */
 int hub_classify(struct hub *hub, uint64_t fence, struct dtss_attempt_facts *facts,
 		 struct dtss_typed_outcome *ret_outcome);

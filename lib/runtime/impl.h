@@ -75,6 +75,7 @@ struct hub_end {
 	uint32_t has_result;
 	uint32_t is_log;     /* 1: this is only a chunk of output, and the attempt continues */
 	uint32_t retires;    /* 1: it is counted in hub.retiring */
+	uint32_t suspends;   /* 1: the outcome is a suspension */
 	uint64_t again_ns;   /* not before */
 	uint64_t give_up_ns; /* when it stops trying to store its text */
 	uint64_t fence;
