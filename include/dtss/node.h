@@ -169,11 +169,11 @@ enum dtss_request_type {
 	DTSS_REQUEST_PRIORITY = 41, /* u.priority */
 	DTSS_REQUEST_PROMOTE = 42,  /* u.task: ends its delay or backoff */
 	DTSS_REQUEST_TIMEOUT = 43,  /* u.timeout */
-	DTSS_REQUEST_DESCRIBE_WORKER = 44 /* u.description */
+	DTSS_REQUEST_DESCRIBE_WORKER = 44, /* u.description */
+	DTSS_REQUEST_WAIT = 45,            /* u.wait */
+	DTSS_REQUEST_SEND = 46,            /* u.send */
+	DTSS_REQUEST_MAILBOX = 47          /* u.task; the response is u.mailbox */
 };
-#define DTSS_REQUEST_WAIT 45    /* u.wait */
-#define DTSS_REQUEST_SEND 46    /* u.send */
-#define DTSS_REQUEST_MAILBOX 47 /* u.task; the response is u.mailbox */
 
 enum dtss_many_flag {
 	DTSS_MANY_COUNT = 1,       /* only how many those are */

@@ -15,7 +15,7 @@ static int facts_are_valid(const struct dtss_attempt_facts *f)
 				   f->stop == DTSS_CAUSE_LOST || f->stop == DTSS_CAUSE_CANCEL;
 	const int takes_delay = f->control == DTSS_CONTROL_RETRY || f->control == DTSS_CONTROL_SNOOZE;
 
-	if (f->cause > DTSS_CAUSE_CANCEL || !has_known_stop || f->control > DTSS_CONTROL_SNOOZE)
+	if (f->cause > DTSS_CAUSE_CANCEL || !has_known_stop || f->control > DTSS_CONTROL_SUSPEND)
 		return 0;
 	if (f->delay_ms != 0 && !takes_delay)
 		return 0;
@@ -52,6 +52,8 @@ static struct dtss_typed_outcome classify_end(const struct dtss_attempt_facts *f
 		o = classify_release(DTSS_CIRCUMSTANCE_DELAY, f->message);
 		o.delay_ms = f->delay_ms;
 		o.has_stored = f->keeps_record;
+	} else if (control == DTSS_CONTROL_SUSPEND) {
+		o = classify_release(DTSS_CIRCUMSTANCE_SUSPENDED, f->message);
 	} else if (control != DTSS_CONTROL_NONE) {
 		o = (struct dtss_typed_outcome){ .cause = DTSS_CAUSE_EXIT, .message = f->message };
 		o.exit_code = f->exit_code != 0 ? f->exit_code : 1;

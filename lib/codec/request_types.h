@@ -129,6 +129,15 @@
 	X(WAIT_CHECK, REQUEST_QUERY, ENCODING(wait_check, any, wait_check), \
 	  ACCESS(EVERYONE, "for this request", TASK, ALL), NO_AUDIT, \
 	  ROUTE(cell_route_wait_check), node_op_wait_check) \
+	X(WAIT, REQUEST_WRITES | REQUEST_LINK, ENCODING(wait, wait, verdict), \
+	  ACCESS(WORKERS, "to wait in a job", ROLE, ALL), NO_AUDIT, \
+	  ROUTE(route_local), node_op_mail) \
+	X(SEND, REQUEST_ACTION | REQUEST_DEFERS, ENCODING(send, send, sent), \
+	  ACCESS(SUBMITTERS, "to send messages", ROLE, ALL), AUDIT("task.send", LOAD, TASK), \
+	  ROUTE(route_local), node_op_mail) \
+	X(MAILBOX, REQUEST_QUERY, ENCODING(task, any, mailbox), \
+	  ACCESS(EVERYONE, "for this request", TASK, ALL), NO_AUDIT, \
+	  ROUTE(route_task), node_op_mail) \
 	X(ETA, REQUEST_QUERY, ENCODING(task, any, eta), \
 	  ACCESS(READERS, "for this query", ROLE, ALL), NO_AUDIT, \
 	  ROUTE(route_task), node_op_eta) \

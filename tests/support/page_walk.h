@@ -20,7 +20,7 @@ struct page_row {
 
 struct page_tables {
 	char *text;
-	struct page_row rows[768];
+	struct page_row rows[1024];
 	size_t count;
 };
 

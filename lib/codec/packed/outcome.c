@@ -20,6 +20,7 @@
 #define PACKED_PREFETCHED 65540
 #define PACKED_TRANSIENT 65541
 #define PACKED_STORAGE 65542
+#define PACKED_SUSPENDED 65543
 #define PACKED_LOST_STOPPING 65550
 #define PACKED_LOST_SHARED 65551
 #define PACKED_LOST_ALONE 65552
@@ -63,6 +64,7 @@ static const int32_t packed_errs[] = {
 	[DTSS_CIRCUMSTANCE_LOST_SHARED] = PACKED_LOST_SHARED,
 	[DTSS_CIRCUMSTANCE_LOST_ALONE] = PACKED_LOST_ALONE,
 	[DTSS_CIRCUMSTANCE_STORAGE] = PACKED_STORAGE,
+	[DTSS_CIRCUMSTANCE_SUSPENDED] = PACKED_SUSPENDED,
 };
 #define PACKED_ERR_COUNT (sizeof packed_errs / sizeof packed_errs[0])
 
@@ -383,6 +385,8 @@ uint32_t outcome_control(const struct dtss_typed_outcome *o, uint64_t *ret_delay
 		*ret_delay_ms = waits ? capped_ms : 0;
 	if (waits)
 		return failed ? DTSS_CONTROL_RETRY : DTSS_CONTROL_SNOOZE;
+	if (o->cause == DTSS_CAUSE_RELEASED && o->circumstance == DTSS_CIRCUMSTANCE_SUSPENDED)
+		return DTSS_CONTROL_SUSPEND;
 	return failed && o->circumstance == DTSS_CIRCUMSTANCE_PERMANENT ? DTSS_CONTROL_FATAL : DTSS_CONTROL_NONE;
 }
 
@@ -396,16 +400,20 @@ uint32_t dtss_outcome_control(const struct dtss_outcome *outcome, uint64_t *ret_
 
 int dtss_outcome_set_control(struct dtss_outcome *outcome, uint32_t control, uint64_t delay_ms)
 {
-	const int is_fatal = control == DTSS_CONTROL_FATAL, snoozes = control == DTSS_CONTROL_SNOOZE;
-	const struct dtss_typed_outcome o = { .circumstance = is_fatal ? DTSS_CIRCUMSTANCE_PERMANENT :
-									 DTSS_CIRCUMSTANCE_DELAY,
-					      .delay_ms = delay_ms };
+	static const uint32_t circumstances[] = { [DTSS_CONTROL_FATAL] = DTSS_CIRCUMSTANCE_PERMANENT,
+						  [DTSS_CONTROL_RETRY] = DTSS_CIRCUMSTANCE_DELAY,
+						  [DTSS_CONTROL_SNOOZE] = DTSS_CIRCUMSTANCE_DELAY,
+						  [DTSS_CONTROL_SUSPEND] = DTSS_CIRCUMSTANCE_SUSPENDED };
+	struct dtss_typed_outcome o = { .delay_ms = delay_ms };
 
-	if (control < DTSS_CONTROL_FATAL || control > DTSS_CONTROL_SNOOZE || (is_fatal && delay_ms != 0))
+	if (control < DTSS_CONTROL_FATAL || control > DTSS_CONTROL_SUSPEND)
+		return DTSS_E_INVALID;
+	o.circumstance = circumstances[control];
+	if (o.circumstance != DTSS_CIRCUMSTANCE_DELAY && delay_ms != 0)
 		return DTSS_E_INVALID;
 	if (delay_ms > DTSS_DURATION_MS_MAX)
 		return DTSS_E_TOO_BIG;
-	if (snoozes) {
+	if (control == DTSS_CONTROL_SNOOZE || control == DTSS_CONTROL_SUSPEND) {
 		outcome->cause = DTSS_CAUSE_RELEASED;
 		outcome->exit_code = 0;
 	} else {

@@ -189,6 +189,14 @@ static const struct dtss_workflow workflow = { sizeof workflow, "etl",  "tasks: 
 static const struct dtss_run_page run_page = { sizeof run_page,    runs,      1,    SAMPLE_NS, 42, 5,
 					       0xfedcba9876543210, &workflow, NULL, 0 };
 
+static const struct dtss_wait_result verdict = { sizeof verdict, DTSS_VERDICT_MESSAGE, 0, 4, "true", 4 };
+static const dtss_task_id awaited[] = { { 51 }, { 52 } };
+static const struct dtss_pending_wait pending[] = { { "#receive/go#1", "go", NULL, 0, SAMPLE_NS, SAMPLE_NS + 1 },
+						    { "#jobs/0#1", NULL, awaited, 2, SAMPLE_NS, 0 } };
+static const struct dtss_unread_message unread[] = { { 4, "stop", SAMPLE_NS, "true", 4 },
+						     { 5, "stop", SAMPLE_NS + 1, NULL, 0 } };
+static const struct dtss_mailbox mailbox = { sizeof mailbox, pending, 2, unread, 2 };
+
 #define ANSWER(answer_type, ...)                                                                                       \
 	[answer_type] = { .answer = { .size = sizeof(struct dtss_answer),                                              \
 				      .token = UINT64_C(0x1122334455667700) + (answer_type),                           \
@@ -239,6 +247,9 @@ static const struct answer_held answers[LINK_TYPES_END] = {
 	ANSWER(DTSS_REQUEST_LIMITS, .u.limits = { limits, 2, 1 }),
 	ANSWER(DTSS_REQUEST_LIMIT_SET, .u.limits = { limits, 1, 0 }),
 	ANSWER(DTSS_REQUEST_WAIT_CHECK, .u.wait_check = { "task 1 holds key \"db\"", 1 }),
+	ANSWER(DTSS_REQUEST_WAIT, .u.wait = &verdict),
+	ANSWER(DTSS_REQUEST_SEND, .u.send = { { 42 }, 1 }),
+	ANSWER(DTSS_REQUEST_MAILBOX, .u.mailbox = &mailbox),
 	ANSWER(DTSS_REQUEST_RUNS, .u.runs = &run_page),
 };
 

@@ -101,6 +101,10 @@ static const struct dtss_worker_description description = {
 	sizeof description, "worker-002", 1700000000000, { "web-7f9c", 4711, 1700000000000000000 }
 };
 
+static const dtss_task_id awaited[] = { { 51 }, { 52 } };
+static const struct dtss_wait job_wait = { sizeof job_wait, { 42 }, 91, "#receive/go#1", "go", 3, awaited, 2, 1, 9000 };
+static const struct dtss_send message = { sizeof message, { 42 }, "order-7", "night", "go", "true", 4, "click-1" };
+
 static struct dtss_task_spec specs[2];
 static const struct dtss_request requests[LINK_TYPES_END] = {
 	REQUEST(DTSS_REQUEST_SUBMIT, .u.submit = { specs, 2 }),
@@ -140,6 +144,9 @@ static const struct dtss_request requests[LINK_TYPES_END] = {
 	REQUEST(DTSS_REQUEST_LIMITS, .u.limit_query = &limit_query),
 	REQUEST(DTSS_REQUEST_LIMIT_SET, .u.limit_settings = &limit_settings),
 	REQUEST(DTSS_REQUEST_WAIT_CHECK, .u.wait_check = { { 7 }, { 5 }, 9 }),
+	REQUEST(DTSS_REQUEST_WAIT, .u.wait = &job_wait),
+	REQUEST(DTSS_REQUEST_SEND, .u.send = &message),
+	REQUEST(DTSS_REQUEST_MAILBOX, .u.task = { 50 }),
 	REQUEST(DTSS_REQUEST_RUNS, .u.runs = &runs, .workflow = &workflow),
 };
 
@@ -181,6 +188,9 @@ int link_type_known(uint32_t type)
 	case DTSS_REQUEST_LIMITS:
 	case DTSS_REQUEST_LIMIT_SET:
 	case DTSS_REQUEST_WAIT_CHECK:
+	case DTSS_REQUEST_WAIT:
+	case DTSS_REQUEST_SEND:
+	case DTSS_REQUEST_MAILBOX:
 	case DTSS_REQUEST_RUNS:
 	case DTSS_REQUEST_CHECK:
 		return 1;

@@ -188,6 +188,32 @@ static void same_description(const struct dtss_worker_description *sample, const
 	END();
 }
 
+static void same_wait(const struct dtss_wait *sample, const struct dtss_wait *got)
+{
+	struct dtss_wait copy;
+
+	BEGIN(got);
+	TEXT(step);
+	TEXT(message_name);
+	ck_assert_mem_eq(got->jobs, sample->jobs, sample->job_count * sizeof *sample->jobs);
+	SEEN(jobs);
+	END();
+}
+
+static void same_send(const struct dtss_send *sample, const struct dtss_send *got)
+{
+	struct dtss_send copy;
+
+	BEGIN(got);
+	TEXT(task_key);
+	TEXT(queue);
+	TEXT(name);
+	TEXT(key);
+	ck_assert_mem_eq(got->value, sample->value, sample->value_len);
+	SEEN(value);
+	END();
+}
+
 static void same_heartbeat(const struct dtss_heartbeat *sample, const struct dtss_heartbeat *got)
 {
 	struct dtss_heartbeat copy;
@@ -283,6 +309,12 @@ void link_same_request(const struct dtss_request *sample, const struct dtss_requ
 	} else if (sample->type == DTSS_REQUEST_DESCRIBE_WORKER) {
 		same_description(sample->u.description, got->u.description);
 		SEEN(u.description);
+	} else if (sample->type == DTSS_REQUEST_WAIT) {
+		same_wait(sample->u.wait, got->u.wait);
+		SEEN(u.wait);
+	} else if (sample->type == DTSS_REQUEST_SEND) {
+		same_send(sample->u.send, got->u.send);
+		SEEN(u.send);
 	} else if (sample->type == DTSS_REQUEST_PLACE) {
 		link_same_texts(sample->u.place.tags, got->u.place.tags, sample->u.place.tag_count);
 		SEEN(u.place.tags);

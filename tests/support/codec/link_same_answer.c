@@ -4,6 +4,56 @@
 #include "support/codec/link_same.h"
 #include "support/codec/link_samples.h"
 
+static void same_verdict(const struct dtss_wait_result *sample, const struct dtss_wait_result *got)
+{
+	struct dtss_wait_result copy;
+
+	BEGIN(got);
+	ck_assert_mem_eq(got->value, sample->value, sample->value_len);
+	SEEN(value);
+	END();
+}
+
+static void same_pending_wait(const struct dtss_pending_wait *sample, const struct dtss_pending_wait *got)
+{
+	struct dtss_pending_wait copy;
+
+	BEGIN(got);
+	TEXT(step);
+	TEXT(message_name);
+	for (size_t i = 0; i < sample->job_count; i++)
+		ck_assert_uint_eq(got->jobs[i].v, sample->jobs[i].v);
+	SEEN(jobs);
+	END();
+}
+
+static void same_unread(const struct dtss_unread_message *sample, const struct dtss_unread_message *got)
+{
+	struct dtss_unread_message copy;
+
+	BEGIN(got);
+	TEXT(name);
+	if (sample->value != NULL) {
+		ck_assert_mem_eq(got->value, sample->value, sample->value_len);
+		SEEN(value);
+	}
+	END();
+}
+
+static void same_mailbox(const struct dtss_mailbox *sample, const struct dtss_mailbox *got)
+{
+	struct dtss_mailbox copy;
+
+	BEGIN(got);
+	for (size_t i = 0; i < sample->wait_count; i++)
+		same_pending_wait(&sample->waits[i], &got->waits[i]);
+	for (size_t i = 0; i < sample->message_count; i++)
+		same_unread(&sample->messages[i], &got->messages[i]);
+	SEEN(waits);
+	SEEN(messages);
+	END();
+}
+
 static void same_attempts(const struct dtss_attempt_view *sample, const struct dtss_attempt_view *got, size_t count)
 {
 	struct dtss_attempt_view copy;
@@ -270,6 +320,12 @@ static void same_answer(const struct dtss_answer *sample, const struct dtss_answ
 	} else if (sample->type == DTSS_REQUEST_RUNS) {
 		same_run_page(sample->u.runs, got->u.runs);
 		SEEN(u.runs);
+	} else if (sample->type == DTSS_REQUEST_WAIT) {
+		same_verdict(sample->u.wait, got->u.wait);
+		SEEN(u.wait);
+	} else if (sample->type == DTSS_REQUEST_MAILBOX) {
+		same_mailbox(sample->u.mailbox, got->u.mailbox);
+		SEEN(u.mailbox);
 	} else if (sample->type == DTSS_REQUEST_WAIT_CHECK) {
 		TEXT(u.wait_check.conflict);
 	} else if (sample->type == DTSS_REQUEST_PLACE) {

@@ -47,7 +47,8 @@ static const struct {
 };
 
 static const struct dtss_attempt_facts invalid[] = {
-	{ .cause = CAUSE(DEPENDENCY) }, { .stop = CAUSE(RELEASED) }, { .control = 4 }, { .delay_ms = 1 },
+	{ .cause = CAUSE(DEPENDENCY) }, { .stop = CAUSE(RELEASED) }, { .control = DTSS_CONTROL_SUSPEND + 1 },
+	{ CONTROL(SUSPEND), .delay_ms = 1 }, { .delay_ms = 1 },
 	{ CONTROL(FATAL), .delay_ms = 1 }, { .outage = WITH(DELAY) }, { .reserved = { [4] = 1 } },
 };
 /* clang-format on */
@@ -122,9 +123,10 @@ END_TEST
 /* The bits of flags are the boolean facts, in the order of the file's header. */
 static void print_vector(FILE *out, uint32_t control, uint32_t stop, unsigned flags)
 {
+	const int takes_delay = control == DTSS_CONTROL_RETRY || control == DTSS_CONTROL_SNOOZE;
 	const struct dtss_attempt_facts facts = { .exit_code = flags & 1 ? 3 : 0,
 						  .message = "own",
-						  .delay_ms = control >= DTSS_CONTROL_RETRY ? 7 : 0,
+						  .delay_ms = takes_delay ? 7 : 0,
 						  .control = control,
 						  .stop = stop,
 						  .outage = flags & 2 ? WITH(TRANSIENT) : 0,
@@ -156,7 +158,7 @@ static void print_vectors(FILE *out)
 	if ((value) < 0)                                                                                               \
 		fprintf(out, "error %d: %d %d\n", value, dtss_error_is_outage(value), dtss_error_is_temporary(value));
 	DTSS_ERROR_MAP(ERROR)
-	for (uint32_t control = 0; control <= DTSS_CONTROL_SNOOZE; control++)
+	for (uint32_t control = 0; control <= DTSS_CONTROL_SUSPEND; control++)
 		for (size_t i = 0; i < LENGTH(stops); i++)
 			for (unsigned flags = 0; flags < 128; flags++)
 				if (control == DTSS_CONTROL_NONE ||
