@@ -11,8 +11,8 @@ import (
 // This file tells the scheduler which attempt makes a submission, so that it can refuse one that was cancelled or superseded.
 
 const (
-	submitterLen = 8 + 8 + 1 // the encoded task, fencing token and detach flag
-	uniqueSuffix = "~dtss"   // The scheduler appends it to the key of a unique task that passes over another one.
+	submitterLen = 8 + 8 + 1 + 4 // the encoded task, fencing token and detach flag, and no step
+	uniqueSuffix = "~dtss"       // The scheduler appends it to the key of a unique task that passes over another one.
 	snoozeAdvice = "; to run it again, return dtss.Snooze"
 )
 
@@ -20,6 +20,7 @@ const (
 type submitter struct {
 	task, fence uint64
 	detach      bool
+	step        string // The scheduler executes the request once for this step of the task.
 }
 
 // ownAttempt returns the attempt of ctx if its task is in the store of j, and otherwise nil.
@@ -63,7 +64,7 @@ func (j *Jobs) askSubmitFrom(ctx context.Context, from submitter, body func(w *w
 				from.encode(w)
 			})
 		})
-		c.hasSubmitter = true
+		c.hasSubmitter = from.step == "" // A step must not be dropped for an older scheduler.
 		return c
 	})
 	var refusal *Error
@@ -83,6 +84,7 @@ func (s submitter) encode(w *writer) {
 	} else {
 		w.u8(0)
 	}
+	w.given(s.step)
 }
 
 // dropSubmitter removes the field from the request, for a scheduler that cannot decode it.

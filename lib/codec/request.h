@@ -27,7 +27,13 @@
 
 static inline int request_has_submitter(const struct dtss_request *r)
 {
-	return r->submitter.task.v != 0 || r->submitter.fence != 0 || r->submitter.detach != 0;
+	return r->submitter.task.v != 0 || r->submitter.fence != 0 || r->submitter.detach != 0 ||
+	       r->submitter.step != NULL;
+}
+
+static inline int request_takes_submitter(uint32_t type)
+{
+	return type == DTSS_REQUEST_SUBMIT || type == DTSS_REQUEST_SEND;
 }
 
 /* For a valid request: returns 1 and a copy of its task query, or 0 and zeros if it has none. */

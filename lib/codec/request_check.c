@@ -20,13 +20,21 @@ static int request_check_submitter(const struct dtss_request *r, struct dtss_pro
 {
 	const struct dtss_submitter *submitter = &r->submitter;
 
-	if (r->type != DTSS_REQUEST_SUBMIT)
-		return problem_say(ret_problem, DTSS_E_INVALID, "submitter", "none, except in a submission", 0);
+	if (!request_takes_submitter(r->type))
+		return problem_say(ret_problem, DTSS_E_INVALID, "submitter", "none, except in a submission or a send",
+				   0);
 	if (submitter->task.v > DTSS_TASK_ID_MAX || (submitter->task.v == 0) != (submitter->fence == 0))
 		return problem_say(ret_problem, DTSS_E_INVALID, "submitter",
 				   "the ID of a task and the fencing token of its attempt, or neither", 0);
 	if (submitter->detach > 1)
 		return problem_say(ret_problem, DTSS_E_INVALID, "submitter.detach", "0 or 1", 0);
+	if (submitter->step == NULL)
+		return DTSS_OK;
+	if (submitter->task.v == 0 || r->workflow != NULL)
+		return problem_say(ret_problem, DTSS_E_INVALID, "submitter.step",
+				   "none without the submitting task, and none for a workflow", 0);
+	if (submitter->step[0] == '\0' || strlen(submitter->step) > DTSS_NAME_LEN_MAX)
+		return problem_say(ret_problem, DTSS_E_INVALID, "submitter.step", "1 to 255 bytes", 0);
 	return DTSS_OK;
 }
 

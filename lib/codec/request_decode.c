@@ -45,7 +45,8 @@ static void request_get_news(struct pass *p, struct request_held *held)
 		&p->in, REQUEST_NEWS_CELLS | REQUEST_NEWS_FORWARD | REQUEST_NEWS_WORKFLOW | REQUEST_NEWS_MARK |
 				REQUEST_NEWS_ACTOR | (r->type == DTSS_REQUEST_TOKEN ? REQUEST_NEWS_TOKEN : 0) |
 				(r->type == DTSS_REQUEST_RUNS ? REQUEST_NEWS_ALLOW : 0) |
-				(r->type == DTSS_REQUEST_SUBMIT ? REQUEST_NEWS_FOLLOW_UP | REQUEST_NEWS_SUBMITTER : 0) |
+				(r->type == DTSS_REQUEST_SUBMIT ? REQUEST_NEWS_FOLLOW_UP : 0) |
+				(request_takes_submitter(r->type) ? REQUEST_NEWS_SUBMITTER : 0) |
 				(r->type == DTSS_REQUEST_MANY ? REQUEST_NEWS_PRIORITY : 0) |
 				(r->type == DTSS_REQUEST_RETRY ? REQUEST_NEWS_CHANGE : 0) |
 				(has_query ? REQUEST_FILTER_NEWS | REQUEST_NEWS_KEY : 0));
@@ -94,6 +95,7 @@ static void request_get_news(struct pass *p, struct request_held *held)
 		r->submitter.task.v = wire_get64(&p->in);
 		r->submitter.fence = wire_get64(&p->in);
 		r->submitter.detach = (uint64_t)wire_in_range(&p->in, wire_get8(&p->in), 0, 1);
+		r->submitter.step = pass_text(p, DTSS_NAME_LEN_MAX);
 		p->in.failed |= !request_has_submitter(r);
 	}
 	query_get(p, query, news & QUERY_NEWS_ALL);

@@ -71,6 +71,7 @@ static void request_put_news(struct wire_out *out, const struct dtss_request *r,
 		wire_put64(out, r->submitter.task.v);
 		wire_put64(out, r->submitter.fence);
 		wire_put8(out, (uint32_t)r->submitter.detach);
+		wire_put_string(out, r->submitter.step);
 	}
 	query_put(out, &query, filters & QUERY_NEWS_ALL);
 }

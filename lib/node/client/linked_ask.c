@@ -93,7 +93,8 @@ static int linked_has_implied_fields(const struct dtss_request *request)
 int node_linked_encode(struct node_request *r, const struct dtss_request *request, const struct request_origin *origin,
 		       uint8_t *room, size_t cap)
 {
-	r->link.has_submitter = request_has_submitter(request);
+	/* A request with a step is never adapted, because an older scheduler would execute it again in each run. */
+	r->link.has_submitter = request_has_submitter(request) && request->submitter.step == NULL;
 	r->link.has_implied_fields = linked_has_implied_fields(request);
 	r->link.frame_len = request_encode_forwarded(request, origin, room, cap);
 	if (r->link.frame_len > DTSS_LINK_FRAME_MAX)

@@ -85,10 +85,11 @@ int node_linked_adapt(struct dtss_node *n, struct node_request *r)
 		return 0;
 	if (request_decode(r->link.frame, r->link.frame_len, &n->mem, &request) != 0)
 		return DTSS_E_NOMEM;
-	if (r->link.has_submitter)
+	if (r->link.has_submitter) {
 		request->reserved = request->submitter.task.v != 0 ? REQUEST_FOLLOW_UP : 0;
+		request->submitter = (struct dtss_submitter){ 0 };
+	}
 	linked_drop_implied_fields(n->linked, request);
-	request->submitter = (struct dtss_submitter){ 0 };
 	len = request_encode_forwarded(request, request_origin(request), NULL, 0);
 	frame = keep_take(&r->keep, len);
 	if (frame != NULL) {

@@ -83,6 +83,7 @@ static void request_keep_submitter(struct node_request *r, const struct dtss_req
 	struct dtss_submitter *submitter = &OP_SUBMIT(r).submitter;
 
 	*submitter = request->submitter;
+	submitter->step = keep_string(&r->keep, request->submitter.step);
 	OP_SUBMIT(r).is_follow_up = submitter->task.v != 0 || request->reserved == REQUEST_FOLLOW_UP;
 	if (submitter->task.v == 0 && r->principal != NULL && r->sender.origin == NULL) {
 		submitter->task = r->principal->task;
