@@ -77,6 +77,7 @@
 #define FOLLOW_EXPECT_MAX 1024            /* submitters that are remembered; the oldest gives way */
 #define LEASE_HEADER "Dtss-Lease"         /* in a submit: the lease of the job that makes it */
 #define SUBMITTER_HEADER "Dtss-Submitter" /* likewise, for a task that an agent runs */
+#define STEP_HEADER "Dtss-Step"           /* the step that records the request of that job or task */
 #define AFFINITY_HEADER "Dtss-Affinity"   /* where the submitted commands run: enum dtss_affinity, and the host */
 #define DETACH_HEADER "Dtss-Detach"       /* accept the submit although that task was cancelled */
 #define ATTEMPT_HEADER "Dtss-Attempt"     /* the attempt that wrote a log */

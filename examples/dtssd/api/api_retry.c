@@ -103,6 +103,9 @@ void api_task_mark(struct exchange *x)
 
 /* ---- a retry with changes: it reads the task and its steps first, if it has new arguments ---- */
 
+/* Only a command's step can be partly uploaded, and it is shorter than this. So these bytes show whether there is a step. */
+#define STEPS_PROBE_LEN ((size_t)2 * DTSS_STEP_VALUE_LEN_MAX)
+
 struct change {
 	struct dtss_retry_change change;
 	const struct dtss_pair *set;
@@ -156,10 +159,11 @@ static void change_ask(struct exchange *x)
 
 static void change_steps_answered(struct exchange *x, const struct dtss_answer *answer)
 {
-	struct dtss_step step;
+	struct dtss_step_record record = { .size = sizeof record };
 	size_t used;
 
-	if (answer->u.log.len > 0 && dtss_step_decode(answer->u.log.data, answer->u.log.len, &step, &used) == 0)
+	if (answer->u.log.len == STEPS_PROBE_LEN ||
+	    dtss_step_record_decode(answer->u.log.data, answer->u.log.len, &record, &used) == 0)
 		reply_because(
 			x, DTSS_E_STATE, DTSS_REASON_TASK_HAS_STEPS,
 			"task %s has completed steps with its old arguments; choose whether to keep or repeat them",
@@ -196,7 +200,7 @@ static void change_task_answered(struct exchange *x, const struct dtss_answer *a
 	c->change.changed_names = c->edit.names;
 	steps.u.log_read.task = shown.task->id;
 	steps.u.log_read.chunk.stream = DTSS_LOG_STEPS;
-	steps.u.log_read.chunk.len = DTSS_STEPS_BYTES_MAX;
+	steps.u.log_read.chunk.len = STEPS_PROBE_LEN;
 	if (c->change.steps == DTSS_STEPS_DEFAULT && may_inherit_steps(&shown))
 		exchange_fetch(x, &steps, change_steps_answered);
 	else

@@ -308,6 +308,7 @@ static void submit_all(struct exchange *x, struct json_reader *r, json_t *whole,
 	struct dtss_request request = { .type = DTSS_REQUEST_SUBMIT, .workflow = workflow };
 	struct dtss_task_spec *specs;
 	struct affinity affinity;
+	char step[SUBMITTER_STEP_CAP];
 
 	if (count == 0 || count > DTSS_SUBMIT_MANY_MAX) {
 		problem_set(&r->problem, count ? DTSS_E_TOO_BIG : DTSS_E_INVALID,
@@ -315,7 +316,7 @@ static void submit_all(struct exchange *x, struct json_reader *r, json_t *whole,
 		reply_problem(x, &r->problem);
 		return;
 	}
-	if (submitter_read(x, &request.submitter) != 0 || affinity_read(x, &affinity) != 0)
+	if (submitter_read(x, &request.submitter, step) != 0 || affinity_read(x, &affinity) != 0)
 		return;
 	specs = json_reader_alloc(r, count, sizeof *specs);
 	if (!specs || job_read_tasks(r, json_span_of(x->body, x->body_len), whole, body,
@@ -425,7 +426,12 @@ static void submit_lines(struct exchange *x)
 		reply_nomem(x);
 		return;
 	}
-	if (submitter_read(x, &s->submitter) != 0 || affinity_read(x, &s->affinity) != 0)
+	if (exchange_header(x, STEP_HEADER)) { /* Each line is a request of its own, and they would share one key. */
+		reply_field(x, DTSS_E_INVALID, STEP_HEADER, "no such header with NDJSON; send a JSON array instead");
+		return;
+	}
+	if (submitter_read(x, &s->submitter, (char[SUBMITTER_STEP_CAP]){ 0 }) != 0 ||
+	    affinity_read(x, &s->affinity) != 0)
 		return;
 	s->line = body;
 	s->end = end;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtssd/api/submitter.h"
 
+#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -54,16 +55,35 @@ static int read_attempt(const struct server *s, const char *text, struct dtss_su
 	return identity && strcasecmp(store, text_hex(actual, identity, DTSS_IDENTITY_LEN)) == 0;
 }
 
+/* Decodes %XX, because a header cannot hold every name. Returns 0, or -1 if the text is no valid name. */
+static int read_step(const char *text, char ret_step[SUBMITTER_STEP_CAP])
+{
+	size_t len = 0;
+
+	for (; *text && len < DTSS_NAME_LEN_MAX; len++) {
+		if (*text != '%') {
+			ret_step[len] = *text++;
+			continue;
+		}
+		if (!isxdigit((unsigned char)text[1]) || !isxdigit((unsigned char)text[2]))
+			return -1;
+		ret_step[len] = (char)strtoul((const char[]){ text[1], text[2], '\0' }, NULL, 16);
+		text += strlen("%XX");
+	}
+	ret_step[len] = '\0';
+	return len > 0 && strlen(ret_step) == len && !*text ? 0 : -1;
+}
+
 static int refuse(struct exchange *x, const char *header, const char *expected)
 {
 	reply_field(x, DTSS_E_INVALID, header, expected);
 	return -1;
 }
 
-int submitter_read(struct exchange *x, struct dtss_submitter *ret_submitter)
+int submitter_read(struct exchange *x, struct dtss_submitter *ret_submitter, char ret_step[SUBMITTER_STEP_CAP])
 {
 	const char *lease = exchange_header(x, LEASE_HEADER), *attempt = exchange_header(x, SUBMITTER_HEADER);
-	const char *detach = exchange_header(x, DETACH_HEADER);
+	const char *detach = exchange_header(x, DETACH_HEADER), *step = exchange_header(x, STEP_HEADER);
 	int is_ours = 0;
 
 	if (detach && strcmp(detach, "1") != 0)
@@ -74,6 +94,11 @@ int submitter_read(struct exchange *x, struct dtss_submitter *ret_submitter)
 		return refuse(x, LEASE_HEADER, "the member \"lease\" from POST /leases");
 	if (attempt && (is_ours = read_attempt(x->server, attempt, ret_submitter)) < 0)
 		return refuse(x, SUBMITTER_HEADER, "task=$DTSS_TASK; fence=$DTSS_FENCE; store=$DTSS_TASK_STORE");
+	if (step && !lease && !attempt)
+		return refuse(x, STEP_HEADER, "no such header without " LEASE_HEADER " or " SUBMITTER_HEADER);
+	if (step && read_step(step, ret_step) != 0)
+		return refuse(x, STEP_HEADER, "a percent-encoded name of 1 to 255 bytes");
+	ret_submitter->step = step ? ret_step : NULL;
 	if (!is_ours)
 		*ret_submitter = (struct dtss_submitter){ 0 };
 	ret_submitter->detach = detach != NULL;

@@ -19,6 +19,7 @@
 #include "dtssd/metrics/metrics.h"
 #include "dtssd/auth/api_session.h"
 #include "dtssd/cluster/pause.h"
+#include "dtssd/durable/durable.h"
 #include "dtssd/lease/api_lease.h"
 #include "dtssd/raft/raft.h"
 #include "dtssd/runs/api_run.h"
@@ -70,8 +71,14 @@ const struct route routes[] = {
 	      NULL, NULL),
 	ROUTE("GET", V2 "/tasks/{id}/args", WRITER, api_task_args, 0, NULL, "Get the whole payload of a function job",
 	      NULL, NULL),
-	ROUTE("GET", V2 "/tasks/{id}/steps", NODE, api_task_steps, 0, NULL, "List the completed steps of a task", NULL,
-	      &api_step_list),
+	ROUTE("GET", V2 "/tasks/{id}/steps", NODE, api_task_steps, 0, &api_steps_query,
+	      "List the recorded steps of a task", NULL, &api_step_list),
+	ROUTE("GET", V2 "/tasks/{id}/messages", NODE, api_task_mailbox, 0, NULL,
+	      "List the pending waits and the unread messages of a job", NULL, &api_mailbox),
+	ROUTE("POST", V2 "/tasks/{id}/messages", NODE, api_task_send, ROUTE_COMMIT | ROUTE_ONCE, NULL,
+	      "Send a message to a job", &api_message, &api_message_sent),
+	ROUTE("POST", V2 "/messages", NODE, api_messages_send, ROUTE_COMMIT | ROUTE_ONCE, NULL,
+	      "Send a message to a job whose ID you do not know", &api_addressed_message, &api_message_sent),
 	ROUTE("GET", V2 "/tasks/{id}/input", NODE, api_task_input_use, 0, NULL,
 	      "Wait until a task has read from its standard input", NULL, &api_input_use),
 	ROUTE("POST", V2 "/tasks/{id}/input", NODE, api_task_input, ROUTE_COMMIT, &api_input_query,

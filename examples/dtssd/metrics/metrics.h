@@ -10,7 +10,7 @@
 struct route;
 struct server;
 
-#define METRICS_ROUTES_MAX 128 /* what has none counts as the last */
+#define METRICS_ROUTES_MAX 144 /* what has none counts as the last */
 #define METRICS_METHODS_MAX 32 /* of gRPC; the first entry counts the calls of unknown methods */
 #define METRICS_CODES_FROM 200
 #define METRICS_CODES 312              /* up to 511 */

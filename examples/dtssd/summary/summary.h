@@ -12,10 +12,9 @@ void api_failures_list(struct exchange *x);
 void api_errors_list(struct exchange *x);
 void api_group_graph(struct exchange *x);
 void api_schedule_runs(struct exchange *x);
-void api_task_steps(struct exchange *x);
 
 extern const struct json_shape api_queue_page_query, api_queue_page, api_series_query, api_series;
-extern const struct json_shape api_failures_query, api_failures, api_graph, api_runs_query, api_runs, api_step_list;
+extern const struct json_shape api_failures_query, api_failures, api_graph, api_runs_query, api_runs;
 extern const struct json_shape api_errors_query, api_errors;
 
 /* Adds the engine's latest counts to the time series. Call it in each round, before the engine does anything. */
