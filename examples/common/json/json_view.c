@@ -55,7 +55,7 @@ static void digest_write(struct text *t, const struct json_field *field, const v
 		text_put_string(t, field->name, digest);
 }
 
-static const char *const control_names[] = { NULL, "fatal", "retry", "snooze" };
+static const char *const control_names[] = { NULL, "fatal", "retry", "snooze", "suspend" };
 static const struct json_words controls = WORDS(control_names, DTSS_CONTROL_FATAL);
 
 static void control_write(struct text *t, const struct json_field *field, const void *base)
@@ -69,8 +69,9 @@ static void control_write(struct text *t, const struct json_field *field, const 
 static void delay_write(struct text *t, const struct json_field *field, const void *base)
 {
 	uint64_t delay_ms;
+	const uint32_t control = dtss_outcome_control(base, &delay_ms);
 
-	if (dtss_outcome_control(base, &delay_ms) > DTSS_CONTROL_FATAL)
+	if (control == DTSS_CONTROL_RETRY || control == DTSS_CONTROL_SNOOZE)
 		text_put_integer(t, field->name, (int64_t)delay_ms);
 }
 
