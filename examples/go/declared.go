@@ -314,6 +314,7 @@ var specFields = [...]byte{
 	59: 'T', // affinity_host
 	60: 'N', // checked_shell
 	61: 'N', // kills_background
+	62: 'T', // ancestors
 }
 
 // The output streams that Jobs.Output can read.

@@ -114,7 +114,8 @@
 	X(affinity, NUMBER, _, 58, 10, IGNORED, OPTIONAL, PUBLIC, 3, C_ONLY) \
 	X(affinity_host, TEXT, _, 59, 10, IGNORED, OPTIONAL, PUBLIC, DTSS_NAME_LEN_MAX, C_ONLY) \
 	X(checked_shell, NUMBER, _, 60, 10, IGNORED, OPTIONAL, COMMAND, 1, HTTP_ONLY) \
-	X(kills_background, NUMBER, _, 61, 10, IGNORED, OPTIONAL, PUBLIC, 1, C_ONLY)
+	X(kills_background, NUMBER, _, 61, 10, IGNORED, OPTIONAL, PUBLIC, 1, C_ONLY) \
+	X(ancestors, TEXT, _, 62, 10, IGNORED, OPTIONAL, PUBLIC, DTSS_ANCESTORS_LEN_MAX, C_ONLY)
 /* clang-format on */
 
 #define SPEC_SKIP(...)

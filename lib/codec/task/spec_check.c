@@ -9,6 +9,7 @@
 #include "codec/spec.h"
 #include "codec/spec_files.h"
 #include "codec/spec_flow.h"
+#include "codec/task/ancestors.h"
 #include "base/check.h"
 
 #define SPEC_TEXT_OF(x) #x
@@ -440,6 +441,16 @@ static int spec_check_payload(const struct dtss_task_spec *spec, struct dtss_pro
 				SPEC_AT_MOST_BYTES(DTSS_PAYLOAD_LEN_MAX));
 }
 
+static int spec_check_ancestors(const struct dtss_task_spec *spec, struct dtss_problem *ret_problem)
+{
+	struct ancestors all;
+
+	if (spec->ancestors != NULL && ancestors_parse(spec->ancestors, &all) < 0)
+		return problem_say(ret_problem, DTSS_E_INVALID, "ancestors", "at most 16 task IDs, separated by commas",
+				   0);
+	return DTSS_OK;
+}
+
 int spec_check_fields(const struct dtss_task_spec *spec, struct dtss_problem *ret_problem)
 {
 	int error = spec_check_limits(spec, ret_problem);
@@ -458,6 +469,7 @@ int spec_check_fields(const struct dtss_task_spec *spec, struct dtss_problem *re
 	error = error ? error : spec_check_indices(spec, ret_problem);
 	error = error ? error : spec_check_payload(spec, ret_problem);
 	error = error ? error : spec_check_owner(spec, ret_problem);
+	error = error ? error : spec_check_ancestors(spec, ret_problem);
 	error = error ? error : spec_check_secrets(spec, ret_problem);
 	error = error ? error : container_check(spec, ret_problem);
 	error = error ? error : spec_check_sharing(spec, ret_problem);
@@ -500,6 +512,9 @@ int spec_check_scheduled(const struct dtss_task_spec *spec, struct dtss_problem 
 {
 	int error = dtss_spec_check(spec, ret_problem);
 
+	if (error == DTSS_OK && spec->size > offsetof(struct dtss_task_spec, ancestors) &&
+	    spec_has_text(spec->ancestors))
+		return problem_say(ret_problem, DTSS_E_INVALID, "ancestors", "none for a scheduled task", 0);
 	if (error == DTSS_OK && spec_is_large(dtss_spec_encode(spec, NULL, 0)))
 		return problem_say(ret_problem, DTSS_E_TOO_BIG, "", SPEC_SMALL " for a scheduled task", 0);
 	return error;

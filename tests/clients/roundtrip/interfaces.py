@@ -361,7 +361,8 @@ class C(Program):
 
     def unknown(self):
         # The affinity exists only in a submission. The scheduler adds kills_background to assignments; mixed tests it.
-        transient = {"affinity", "affinity_host", "kills_background"}
+        # Only the children of durable jobs have ancestors; unit/node_child tests them.
+        transient = {"affinity", "affinity_host", "kills_background", "ancestors"}
         spec = c_members("dtss/task.h", "dtss_task_spec") - transient - {"retry"}
         retry = {f"retry.{name}" for name in c_members("dtss/policy.h", "dtss_retry")}
         return (((spec | retry) - forms.C.names() - forms.ZERO_MARKS)

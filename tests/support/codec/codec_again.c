@@ -257,6 +257,13 @@ static size_t encode_spec_kills_background(void *buf, size_t cap)
 	return dtss_spec_encode(&spec, buf, cap);
 }
 
+static size_t encode_spec_ancestors(void *buf, size_t cap)
+{
+	const struct dtss_task_spec spec = { .size = sizeof spec, .ancestors = "3,17,40" };
+
+	return dtss_spec_encode(&spec, buf, cap);
+}
+
 static size_t encode_spec_checked_shell(void *buf, size_t cap)
 {
 	static const char *const argv[] = { "/bin/sh", "-c", "a | b" };
@@ -819,6 +826,7 @@ const struct codec_sample codec_samples[] = {
 	{ "spec_shared", encode_spec_shared, again_spec },
 	{ "spec_explicit_zeros", encode_spec_explicit_zeros, again_spec },
 	{ "spec_affinity", encode_spec_affinity, again_spec },
+	{ "spec_ancestors", encode_spec_ancestors, again_spec },
 	{ "spec_checked_shell", encode_spec_checked_shell, again_spec },
 	{ "spec_kills_background", encode_spec_kills_background, again_spec },
 	{ "spec_owner_rights", encode_spec_owner_rights, again_spec },

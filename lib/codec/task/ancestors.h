@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef DTSS_CODEC_ANCESTORS_H
+#define DTSS_CODEC_ANCESTORS_H
+
+#include <dtss/task.h>
+
+/* The task field ancestors: decimal task IDs that are separated by commas, from the root to the parent. */
+
+struct ancestors {
+	uint64_t ids[DTSS_ANCESTORS_MAX];
+	size_t count;
+};
+
+/* NULL and "" are an empty list. Returns 0 or DTSS_E_INVALID. */
+int ancestors_parse(const char *text, struct ancestors *ret);
+/* Writes the ancestors of a child, given the valid ones of its parent. A full list loses the ID that follows the root. */
+void ancestors_extend(const char *text, uint64_t parent, char ret[DTSS_ANCESTORS_LEN_MAX + 1]);
+/* Returns the parent of a valid task, or 0 if it has none. */
+uint64_t ancestors_parent(const struct dtss_task_spec *spec);
+
+#endif
