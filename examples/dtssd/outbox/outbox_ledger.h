@@ -4,11 +4,11 @@
 
 #include <stdint.h>
 #include "common/problem.h"
+#include "dtssd/outbox/outbox_ref.h"
 
 struct dtss_answer;
 struct sqlite3_value;
 
-#define OUTBOX_REF_CAP 33       /* for the first 16 bytes of a row's ref in hexadecimal */
 #define OUTBOX_ROWS_KEPT 100000 /* The outcome of a row is kept for this many more rows, and while its task exists. */
 
 /*
