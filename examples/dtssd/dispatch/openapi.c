@@ -112,13 +112,15 @@ static json_t *text_header(const char *name, const char *about)
 	return request_header(name, about, json_pack("{s:s}", "type", "string"));
 }
 
-static void add_submitter_headers(json_t *array)
+static void add_submitter_headers(json_t *array, const struct route *route)
 {
 	json_array_append_new(array, text_header(LEASE_HEADER, "The lease of the job that makes the request"));
 	json_array_append_new(array,
 			      text_header(SUBMITTER_HEADER, "The attempt of the command that makes the request"));
-	json_array_append_new(array, text_header(STEP_HEADER, "The percent-encoded name of that job's step, "
-							      "so that the request takes effect once in all its runs"));
+	if (route->handle != api_runs_submit)
+		json_array_append_new(array, text_header(STEP_HEADER,
+							 "The percent-encoded name of that job's step, "
+							 "so that the request takes effect once in all its runs"));
 	json_array_append_new(array,
 			      flag_header(DETACH_HEADER,
 					  "Set to 1 to make it from a task that was cancelled or has timed out"));
@@ -156,7 +158,7 @@ static void add_request_headers(json_t *array, const struct route *route)
 	if (route->handle == api_worker_poll || route->handle == api_link)
 		json_array_append_new(array, flag_header(JOINING_HEADER, "Set to 1 to prefer a cell without workers"));
 	if (route->handle == api_task_send || route->handle == api_messages_send)
-		add_submitter_headers(array);
+		add_submitter_headers(array, route);
 	if (route->handle != api_tasks_submit && route->handle != api_runs_submit)
 		return;
 	if (route->handle == api_tasks_submit)
@@ -166,7 +168,7 @@ static void add_request_headers(json_t *array, const struct route *route)
 			      flag_header(REPEATED_HEADER,
 					  "dtss(1) sends it when it repeats a submit that may have been executed"));
 	json_array_append_new(array, text_header(AFFINITY_HEADER, "dtss(1) sends it to keep commands on its machine"));
-	add_submitter_headers(array);
+	add_submitter_headers(array, route);
 }
 
 /* A parameter that may repeat is an array. It may also be one string, as in the clients that were generated for release 0.5. */

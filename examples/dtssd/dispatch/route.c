@@ -73,7 +73,7 @@ const struct route routes[] = {
 	      NULL, NULL),
 	ROUTE("GET", V2 "/tasks/{id}/steps", NODE, api_task_steps, 0, &api_steps_query,
 	      "List the recorded steps of a task", NULL, &api_step_list),
-	ROUTE("GET", V2 "/tasks/{id}/messages", NODE, api_task_mailbox, 0, NULL,
+	ROUTE("GET", V2 "/tasks/{id}/messages", NODE, api_task_mailbox, 0, &api_mailbox_query,
 	      "List the pending waits and the unread messages of a job", NULL, &api_mailbox),
 	ROUTE("POST", V2 "/tasks/{id}/messages", NODE, api_task_send, ROUTE_COMMIT | ROUTE_ONCE, NULL,
 	      "Send a message to a job", &api_message, &api_message_sent),

@@ -13,9 +13,10 @@ extern const struct json_shape api_message, api_addressed_message, api_message_s
 
 /* mailbox.c */
 void api_task_mailbox(struct exchange *x);
-extern const struct json_shape api_mailbox;
+extern const struct json_shape api_mailbox_query, api_mailbox;
 
 /* steps.c */
+#define STEPS_LIMIT_MAX 1000 /* of the parameters limit and last */
 void api_task_steps(struct exchange *x);
 extern const struct json_shape api_steps_query, api_step_list;
 

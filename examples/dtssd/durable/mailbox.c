@@ -43,6 +43,7 @@ static const struct json_shape wait_shape = { JSON_SHAPE("PendingWait", wait_fie
 
 struct shown_message {
 	struct dtss_unread_message message;
+	int has_value; /* It is wanted, and the caller may read it. */
 	int is_quoted; /* gRPC carries JSON in a string. */
 	char preview[WORDING_PREVIEW_CAP];
 };
@@ -56,7 +57,7 @@ static void value_write(struct text *t, const struct json_field *field, const vo
 	json_t *json;
 	char *copy;
 
-	if (!value || len == 0)
+	if (!shown->has_value)
 		return;
 	json = memchr(value, 0, len) ?
 		       NULL :
@@ -96,9 +97,28 @@ static const struct json_shape message_shape = { JSON_SHAPE("UnreadMessage", mes
 
 /* ---- the mailbox ---- */
 
+struct query {
+	uint64_t limit;
+	uint32_t wants_values;
+};
+
+static const char *const choice_names[] = { "no", "yes" };
+static const struct json_words choices = { choice_names, 0, 2 };
+static const struct json_field query_fields[] = {
+	{ JSON_MEMBER(struct query, limit), .kind = &kind_number, .min = 1, .max = DTSS_MAILBOX_BYTES_MAX,
+	  .about = "Return only this many of the oldest messages (default: all)" },
+	{ .name = "values",
+	  .kind = &kind_word,
+	  JSON_AT(struct query, wants_values),
+	  .words = &choices,
+	  .about = "no: return only the preview of each value (default: yes)" },
+};
+const struct json_shape api_mailbox_query = { JSON_SHAPE("MailboxQuery", query_fields, struct query) };
+
 struct shown_mailbox {
 	const struct dtss_mailbox *mailbox;
-	int is_quoted;
+	uint64_t omitted;
+	int wants_values, is_quoted;
 };
 
 static void waits_write(struct text *t, const struct json_field *field, const void *base)
@@ -123,10 +143,11 @@ static void messages_write(struct text *t, const struct json_field *field, const
 	const struct shown_mailbox *all = base;
 
 	text_put_open(t, field->name, '[');
-	for (size_t i = 0; i < all->mailbox->message_count; i++) {
+	for (size_t i = 0; i < all->mailbox->message_count - all->omitted; i++) {
 		const struct dtss_unread_message *message = &all->mailbox->messages[i];
 		struct shown_message shown = { .message = *message, .is_quoted = all->is_quoted };
 
+		shown.has_value = all->wants_values && message->value && message->value_len > 0;
 		if (message->value &&
 		    !json_payload_readable(shown.preview, sizeof shown.preview, message->value, message->value_len))
 			shown.preview[0] = '\0';
@@ -148,19 +169,34 @@ static const struct json_field mailbox_fields[] = {
 	  .flags = JSON_THERE,
 	  .of = &message_shape,
 	  .about = "The unread messages, oldest first" },
+	{ JSON_MEMBER(struct shown_mailbox, omitted), .kind = &kind_number,
+	  .about = "With limit: the number of further unread messages" },
 };
 const struct json_shape api_mailbox = { JSON_SHAPE("Mailbox", mailbox_fields, struct shown_mailbox), .tolerant = 1 };
 
 static void mailbox_answered(struct exchange *x, const struct dtss_answer *answer)
 {
-	if (answer->result != 0)
+	const struct query *query = x->state;
+	struct shown_mailbox shown = { .wants_values = query->wants_values != 0 };
+
+	if (answer->result != 0) {
 		refuse_task(x, answer);
-	else
-		reply_object(x, MHD_HTTP_OK, &api_mailbox,
-			     &(struct shown_mailbox){ answer->u.mailbox, x->relay && !x->relay->is_http });
+		return;
+	}
+	shown.mailbox = answer->u.mailbox;
+	shown.is_quoted = x->relay && !x->relay->is_http;
+	if (shown.mailbox->message_count > query->limit)
+		shown.omitted = shown.mailbox->message_count - query->limit;
+	reply_object(x, MHD_HTTP_OK, &api_mailbox, &shown);
 }
 
 void api_task_mailbox(struct exchange *x)
 {
-	ask_task(x, DTSS_REQUEST_MAILBOX, mailbox_answered);
+	struct query *query = exchange_state(x, sizeof *query, free);
+
+	if (!query)
+		return;
+	*query = (struct query){ .limit = UINT64_MAX, .wants_values = 1 };
+	if (exchange_query(x, query) == 0)
+		ask_task(x, DTSS_REQUEST_MAILBOX, mailbox_answered);
 }

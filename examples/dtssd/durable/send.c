@@ -1,15 +1,18 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include "dtssd/api/job.h"
+#include "dtssd/api/ref.h"
 #include "dtssd/api/submitter.h"
 #include "dtssd/durable/durable.h"
 
-/* POST /tasks/{id}/messages and POST /messages */
+/*
+ * POST /tasks/{id}/messages and POST /messages. Resolving a ref needs the exchange's state, so each phase reads the body again.
+ */
 
 struct sending {
 	struct dtss_send send; /* Its strings point into body, and its value into the reader. */
+	const char *ref;
 	struct json_reader reader;
 	json_t *body;
 };
@@ -29,6 +32,8 @@ static const struct json_field addressed_fields[] = {
 	MESSAGE_FIELDS,
 	{ SEND(task_key), .about = "The idempotency key of the recipient" },
 	{ SEND(queue), .about = "The queue of task_key (default: default)" },
+	{ JSON_MEMBER(struct sending, ref), .kind = &kind_text, .min = 1,
+	  .about = "Instead of task_key: the ref of the outbox row that has submitted the recipient" },
 };
 const struct json_shape api_addressed_message = { JSON_SHAPE("AddressedMessage", addressed_fields, struct sending) };
 
@@ -44,16 +49,13 @@ static const struct json_field sent_fields[] = {
 const struct json_shape api_message_sent = { JSON_SHAPE("MessageSent", sent_fields, struct dtss_send_result),
 					     .tolerant = 1 };
 
-static void sending_free(void *state)
+static void sending_fini(struct sending *s)
 {
-	struct sending *s = state;
-
 	json_reader_fini(&s->reader);
 	json_decref(s->body);
-	free(s);
 }
 
-/* Reads the body into s->send. Returns 0, or an error with s->reader.problem. */
+/* Reads the body into a zeroed s. Returns 0, or an error with s->reader.problem. Call sending_fini() in either case. */
 static int sending_read(struct sending *s, const struct exchange *x)
 {
 	struct job_bytes value = { 0 };
@@ -78,20 +80,25 @@ static int sending_read(struct sending *s, const struct exchange *x)
 	return rc;
 }
 
-/* Returns the exchange's state, or NULL after an error response. */
-static struct sending *sending_begin(struct exchange *x)
+/* Names the recipient as the request does. */
+static void describe_recipient(const struct exchange *x, char *text, size_t cap)
 {
-	struct sending *s = exchange_state(x, sizeof *s, sending_free);
+	struct sending s = { 0 };
 
-	if (!s || sending_read(s, x) == 0)
-		return s;
-	reply_problem(x, &s->reader.problem);
-	return NULL;
+	if (x->route->handle == api_task_send)
+		snprintf(text, cap, "task %.20s", x->segment);
+	else if (sending_read(&s, x) != 0)
+		snprintf(text, cap, "task");
+	else if (s.ref)
+		snprintf(text, cap, "task with ref %.40s", s.ref);
+	else
+		snprintf(text, cap, "task with key \"%.100s\" in queue %.100s", s.send.task_key,
+			 s.send.queue ? s.send.queue : "default");
+	sending_fini(&s);
 }
 
 static void send_answered(struct exchange *x, const struct dtss_answer *answer)
 {
-	const struct dtss_send *send = &((const struct sending *)x->state)->send;
 	char recipient[PROBLEM_SENTENCE_MAX / 2];
 	struct problem p = { 0 };
 
@@ -99,11 +106,7 @@ static void send_answered(struct exchange *x, const struct dtss_answer *answer)
 		reply_object(x, MHD_HTTP_OK, &api_message_sent, &answer->u.send);
 		return;
 	}
-	if (send->task_key)
-		snprintf(recipient, sizeof recipient, "task with key \"%.100s\" in queue %.100s", send->task_key,
-			 send->queue ? send->queue : "default");
-	else
-		snprintf(recipient, sizeof recipient, "task %llu", (unsigned long long)send->task.v);
+	describe_recipient(x, recipient, sizeof recipient);
 	problem_of_answer(&p, x->server, answer, -1);
 	if (p.reason == DTSS_REASON_TASK_FINISHED)
 		reply_because(x, p.code, p.reason, "%s has already finished, so it cannot receive messages", recipient);
@@ -116,31 +119,41 @@ static void send_answered(struct exchange *x, const struct dtss_answer *answer)
 		reply_refusal(x, answer, recipient);
 }
 
-static void send_ask(struct exchange *x)
+/* task is 0 if the body names the recipient by its key. */
+static void send_to(struct exchange *x, dtss_task_id task)
 {
-	struct dtss_request request = { .type = DTSS_REQUEST_SEND, .u.send = &((struct sending *)x->state)->send };
+	struct sending s = { .send.task = task };
+	struct dtss_request request = { .type = DTSS_REQUEST_SEND, .u.send = &s.send };
 	char step[SUBMITTER_STEP_CAP];
 
-	if (submitter_read(x, &request.submitter, step) == 0)
+	if (sending_read(&s, x) != 0)
+		reply_problem(x, &s.reader.problem);
+	else if (submitter_read(x, &request.submitter, step) == 0)
 		exchange_ask(x, &request, send_answered);
+	sending_fini(&s);
 }
 
 void api_task_send(struct exchange *x)
 {
-	struct sending *s = sending_begin(x);
+	dtss_task_id task;
 
-	if (s && exchange_task(x, &s->send.task) == 0)
-		send_ask(x);
+	if (exchange_task(x, &task) == 0)
+		send_to(x, task);
 }
 
 void api_messages_send(struct exchange *x)
 {
-	const struct sending *s = sending_begin(x);
+	struct sending s = { 0 };
 
-	if (!s)
-		return;
-	if (!s->send.task_key)
-		reply_field(x, DTSS_E_INVALID, "task_key", "the idempotency key of the recipient");
+	if (sending_read(&s, x) != 0)
+		reply_problem(x, &s.reader.problem);
+	else if (!s.send.task_key && !s.ref)
+		reply_field(x, DTSS_E_INVALID, "task_key", "the idempotency key of the recipient, or else its ref");
+	else if (s.ref && (s.send.task_key || s.send.queue))
+		reply_field(x, DTSS_E_INVALID, "ref", "none, because the request has task_key or queue");
+	else if (s.ref)
+		ref_resolve(x, s.ref, send_to);
 	else
-		send_ask(x);
+		send_to(x, (dtss_task_id){ 0 });
+	sending_fini(&s);
 }

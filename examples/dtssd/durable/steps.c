@@ -13,9 +13,8 @@
  * GET /tasks/{id}/steps reads the stream of steps chunk by chunk, and holds at most one chunk and one incomplete record. Records
  * can only be decoded from the front, so a request for the last entries first scans the stream to find where they begin.
  */
-#define ENTRIES_MAX 1000 /* of limit and last */
-#define JOBS_LISTED 100  /* IDs in one entry */
-#define ERROR_CAP 1024   /* for the start of an error message */
+#define JOBS_LISTED 100 /* IDs in one entry */
+#define ERROR_CAP 1024  /* for the start of an error message */
 #define ERROR_TYPE_CAP 256
 
 /* ---- entries ---- */
@@ -40,7 +39,7 @@ static const char *const kind_names[] = { DTSS_STEP_KIND_MAP(WORD) };
 static const char *const verdict_names[] = { DTSS_VERDICT_MAP(WORD) };
 #undef WORD
 static const struct json_words kinds = { kind_names, 0, DTSS_STEP_KINDS };
-static const struct json_words verdicts = { verdict_names, DTSS_VERDICT_MESSAGE, DTSS_VERDICTS };
+static const struct json_words verdicts = { verdict_names, DTSS_VERDICT_MESSAGE, DTSS_VERDICT_SUSPEND };
 
 #define ENTRY(member) JSON_MEMBER(struct entry, member)
 static const struct json_field entry_fields[] = {
@@ -123,9 +122,9 @@ struct query {
 static const struct json_field query_fields[] = {
 	{ JSON_MEMBER(struct query, after), .kind = &kind_number, .max = DTSS_JOB_STEPS_BYTES_MAX,
 	  .about = "The member next of the previous page" },
-	{ JSON_MEMBER(struct query, limit), .kind = &kind_number, .min = 1, .max = ENTRIES_MAX,
+	{ JSON_MEMBER(struct query, limit), .kind = &kind_number, .min = 1, .max = STEPS_LIMIT_MAX,
 	  .about = "Return at most this many steps (default: as many as 1 MiB of stored data has)" },
-	{ JSON_MEMBER(struct query, last), .kind = &kind_number, .min = 1, .max = ENTRIES_MAX,
+	{ JSON_MEMBER(struct query, last), .kind = &kind_number, .min = 1, .max = STEPS_LIMIT_MAX,
 	  .about = "Return only this many of the newest steps" },
 };
 const struct json_shape api_steps_query = { JSON_SHAPE("StepQuery", query_fields, struct query) };

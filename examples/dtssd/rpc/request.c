@@ -180,7 +180,7 @@ static int write_field(struct json_reader *r, struct text *t, const ProtobufCFie
 	return 0;
 }
 
-/* The fields args and result hold JSON text, which must be exactly one value. */
+/* The fields args, result and value hold JSON text, which must be exactly one value. */
 static int write_args(struct json_reader *r, struct text *t, const char *text)
 {
 	struct json_reader inner = { 0 };
@@ -215,7 +215,7 @@ static int write_member(struct json_reader *r, struct text *t, const ProtobufCMe
 			return json_expected(r, DTSS_E_INVALID, expected);
 	}
 	text_key(t, field->name);
-	if (strcmp(field->name, "args") == 0 || strcmp(field->name, "result") == 0)
+	if (strcmp(field->name, "args") == 0 || strcmp(field->name, "result") == 0 || strcmp(field->name, "value") == 0)
 		return write_args(r, t, *(const char *const *)(const void *)v.first);
 	return write_field(r, t, field, v);
 }

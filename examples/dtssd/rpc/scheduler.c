@@ -10,6 +10,7 @@
 #include "dtssd/rpc/cell_map.h"
 #include "dtssd/http/cell_members.h"
 #include "dtssd/rpc/direct.h"
+#include "dtssd/rpc/durable.h"
 #include "dtssd/rpc/gateway.h"
 #include "dtssd/rpc/index.h"
 #include "dtssd/rpc/methods.h"
@@ -371,6 +372,9 @@ const struct grpc_method scheduler_methods[] = {
 	METHOD("Promote", promote, rpc_promote, GRPC_ONCE),
 	METHOD("Wait", wait, rpc_wait, 0),
 	METHOD("GetResult", get_result, rpc_get_result, 0),
+	METHOD("Send", send, rpc_send, GRPC_ONCE),
+	METHOD("GetMailbox", get_mailbox, rpc_get_mailbox, 0),
+	METHOD("ListSteps", list_steps, rpc_list_steps, 0),
 	METHOD("Lease", lease, rpc_lease, 0),
 	METHOD("ExtendLease", extend_lease, rpc_extend_lease, 0),
 	METHOD("CompleteLease", complete_lease, rpc_complete_lease, 0),

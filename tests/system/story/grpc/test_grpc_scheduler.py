@@ -102,6 +102,9 @@ def the_messages_have_every_member_of_the_http_api():
     compare_schema(document, schemas["Event"], fields("Event"), "Event", for_pages)
     for name in "Eta", "WhatIfRequest", "WhatIfResponse", "CellMap":
         compare_schema(document, schemas[name], fields(name), name)
+    for schema, name in ("Mailbox", "Mailbox"), ("StepList", "ListStepsResponse"), ("MessageSent", "SendResponse"):
+        compare_schema(document, schemas[schema], fields(name), name)
+    compare_schema(document, schemas["AddressedMessage"], fields("SendRequest", "id"), "SendRequest")
     for_json = {"fields"}  # It shortens the JSON of each task, and selects no tasks.
     same({parameter["name"] for parameter in document["paths"]["/api/v2/tasks"]["get"]["parameters"]
           if parameter["in"] == "query"}, {field.name for field in fields("ListRequest")} | for_json)
