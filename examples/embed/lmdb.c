@@ -21,7 +21,9 @@
 
 #define PAIR(high, low) ((uint64_t)(high) << 32 | (low))
 #define STREAM_BYTES_MAX (DTSS_LOG_STREAM_MAX + DTSS_LOG_NOTICE_MAX + DTSS_LOG_TAIL_MAX)
-#define CHUNK_BYTES_MAX(stream) ((stream) == DTSS_LOG_RESULT ? (size_t)DTSS_RESULT_CHUNK_MAX : DTSS_LOG_CHUNK_MAX)
+#define PIECE_BYTES_MAX(stream) ((stream) == DTSS_LOG_RESULT ? (size_t)DTSS_RESULT_CHUNK_MAX : DTSS_LOG_CHUNK_MAX)
+#define CHUNK_BYTES_MAX(stream)                                                                                        \
+	((stream) == DTSS_LOG_STEPS ? (size_t)DTSS_JOB_STEPS_BYTES_MAX : PIECE_BYTES_MAX(stream))
 
 /*
  *      table     major            minor                     value

@@ -48,7 +48,7 @@ enum dtss_verdict {
 enum dtss_steps_history {
 	DTSS_HISTORY_COPY = 0,     /* Read them. The attempt's own stream starts at offset 0, with a copy of them. */
 	DTSS_HISTORY_NONE = 1,     /* There are none, so they need not be read. */
-	DTSS_HISTORY_CONTINUED = 2 /* Read them, and append after them: the attempt continues that stream. */
+	DTSS_HISTORY_CONTINUED = 2 /* Read them, and append after them. The scheduler makes any copy that is needed. */
 };
 
 /* One record in a stream of steps. A field that its kind does not use is 0 or NULL. */

@@ -157,6 +157,7 @@
 #define DTSS_STEPS_BYTES_MAX 1048576                     /* all such steps of a task */
 #define DTSS_JOB_STEP_LEN_MAX 2097152                    /* the value of a handler's step */
 #define DTSS_JOB_STEPS_BYTES_MAX 16777216                /* all step records of a job */
+#define DTSS_STEPS_CHUNK_MAX 2098180                     /* the records in one request; the largest record fits */
 #define DTSS_INPUT_MAX 9007199254740991                  /* the number of an input: what every reader of JSON keeps */
 #define DTSS_INPUT_FENCE(number) (UINT64_MAX - (number)) /* greater than that of any attempt */
 

@@ -83,7 +83,7 @@ struct dtss_message_assign {
 	uint64_t incarnation; /* of the worker that is meant */
 	uint64_t lease_ms;
 	uint32_t attempt;
-	uint32_t reserved;
+	uint32_t history; /* enum dtss_steps_history; 0 unless the worker has the tag "dtss:10" */
 	const void *spec; /* dtss_spec_encode() */
 	size_t spec_len;
 	uint64_t heartbeat; /* the newest of that worker when lease_ms was left: the agent counts from when it sent that

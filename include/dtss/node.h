@@ -507,6 +507,8 @@ DTSS_API void dtss_node_work_done(struct dtss_node *node, uint64_t fence);
 DTSS_API const char *dtss_node_work_token(const struct dtss_node *node, uint64_t fence);
 /* Returns 1 if another worker would get the task if this taken attempt were declined, and otherwise 0. */
 DTSS_API int dtss_node_work_has_alternative(const struct dtss_node *node, uint64_t fence);
+/* Returns the enum dtss_steps_history of the attempt's assignment. */
+DTSS_API uint32_t dtss_node_work_history(const struct dtss_node *node, uint64_t fence);
 /* Before it is finished with success: what it leaves for others, at most DTSS_RESULT_LEN_MAX bytes. Returns when that is
  * durable. The first one counts: DTSS_E_STATE: there is one. DTSS_E_TOO_BIG; else as finish, and it may be called again. */
 DTSS_API int dtss_node_result(struct dtss_node *node, struct dtss_time now, uint64_t fence, const void *data,

@@ -17,8 +17,9 @@ enum dtss_circumstance {
 	DTSS_CIRCUMSTANCE_LOST_STOPPING = 8, /* LOST: the worker had announced a stop, so the loss does not count. */
 	DTSS_CIRCUMSTANCE_LOST_SHARED = 9,   /* LOST: the task did not run alone, so it was not quarantined. */
 	DTSS_CIRCUMSTANCE_LOST_ALONE = 10,   /* LOST: the task ran alone, so it was quarantined. */
-	DTSS_CIRCUMSTANCE_STORAGE = 11,  /* Like TRANSIENT, for an outage that kept its files from being transferred. */
-	DTSS_CIRCUMSTANCE_SUSPENDED = 12 /* RELEASED: the job waits; see <dtss/durable.h>. */
+	DTSS_CIRCUMSTANCE_STORAGE = 11, /* Like TRANSIENT, for an outage that kept its files from being transferred. */
+	DTSS_CIRCUMSTANCE_SUSPENDED = 12, /* RELEASED: the job waits; see <dtss/durable.h>. */
+	DTSS_CIRCUMSTANCE_CONTINUED = 13 /* RELEASED: a snooze or suspension whose streams the next attempt continues */
 };
 
 #define DTSS_OUTCOME_WARNINGS_MAX 4

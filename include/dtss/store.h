@@ -220,7 +220,7 @@ enum dtss_log_stream {
 	DTSS_LOG_STDOUT_REST = 5, /* the end of a stream whose middle is left out, behind a line that says how much */
 	DTSS_LOG_STDERR_REST = 6,
 	DTSS_LOG_RESULT = 7, /* what an attempt leaves for others: in one piece, and kept as long as its task */
-	DTSS_LOG_STEPS = 8   /* what need not be done again, kept likewise: as dtss_step_encode() */
+	DTSS_LOG_STEPS = 8   /* what need not be done again, kept likewise: as dtss_step_record_encode() */
 };
 /* An append to this stream replaces the attempt's progress; see dtss_node_progress(3). It never reaches a store. */
 #define DTSS_LOG_PROGRESS 9
@@ -417,7 +417,8 @@ struct dtss_store_ops {
 	int (*load)(struct dtss_store *store, const void **ret_data, size_t *ret_len);
 	/*
 	 * 0: the completion will come, whatever happens. DTSS_E_FULL (more than DTSS_STORE_OPS_MAX wait), DTSS_E_NOMEM,
-	 * DTSS_E_INVALID, DTSS_E_TOO_BIG (a chunk over DTSS_LOG_CHUNK_MAX, or for a result DTSS_RESULT_CHUNK_MAX): not begun.
+	 * DTSS_E_INVALID, DTSS_E_TOO_BIG (a chunk over DTSS_LOG_CHUNK_MAX, for a result DTSS_RESULT_CHUNK_MAX, or for steps
+	 * DTSS_JOB_STEPS_BYTES_MAX): not begun.
 	 */
 	int (*submit)(struct dtss_store *store, const struct dtss_store_op *op, uint64_t token);
 	/* Never waits. 1 and a completion, or 0: none now. */

@@ -77,6 +77,7 @@ struct agent_attempt {
 	uint8_t orphan;          /* of a store or an incarnation that is over: nobody wants its end */
 	uint8_t has_alternative; /* as in its assignment; the saved state does not include it */
 	uint8_t has_long_grace;  /* It has DTSS_LABEL_LONG_GRACE; the saved state does not include this. */
+	uint8_t history;         /* likewise */
 	void *spec;              /* until it has started */
 	size_t spec_len;
 	size_t token_size; /* The token follows the specification in its block. 0: there is none. */

@@ -41,6 +41,13 @@ void dtss_private_amend(struct dtss_agent *a, struct dtss_time now, uint64_t fen
 	agent_changed(a);
 }
 
+uint32_t agent_history(const struct dtss_agent *a, uint64_t fence)
+{
+	const struct agent_attempt *t = agent_attempt_find(a, fence);
+
+	return t != NULL ? t->history : 0;
+}
+
 int agent_has_alternative(const struct dtss_agent *a, uint64_t fence)
 {
 	const struct agent_attempt *t = agent_attempt_find(a, fence);

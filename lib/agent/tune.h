@@ -24,6 +24,8 @@ int agent_ended(struct dtss_agent *a, struct dtss_time now, uint64_t fence, stru
 int agent_work_done_at(struct dtss_agent *a, uint64_t fence, uint64_t mono_ns);
 /* Sets or shortens the stop deadline; see dtss_node_stop_by(). */
 void agent_stop_by(struct dtss_agent *a, struct dtss_time now, uint64_t stop_ms);
+/* Returns the history in the attempt's assignment, or 0 if the agent does not hold the attempt. */
+uint32_t agent_history(const struct dtss_agent *a, uint64_t fence);
 /* Returns has_alternative of the attempt's assignment, or 0 if the agent does not hold the attempt. */
 int agent_has_alternative(const struct dtss_agent *a, uint64_t fence);
 /* Returns the length of a lease, or 0 if the agent holds no attempt. */

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include <dtss/durable.h>
 #include "codec/members.h"
 #include "codec/message.h"
 #include "codec/parts.h"
@@ -170,7 +171,13 @@ static void message_get_assign(struct wire_in *in, struct dtss_message_assign *a
 	assign->attempt = wire_get32(in);
 	assign->spec_len = wire_get_count(in, DTSS_SPEC_BYTES_MAX, 1);
 	assign->spec = wire_take(in, assign->spec_len);
-	news = wire_get_news(in, ASSIGN_NEWS_TOKEN | ASSIGN_NEWS_ALTERNATIVE);
+	news = wire_get_news(in, ASSIGN_NEWS_TOKEN | ASSIGN_NEWS_ALTERNATIVE | ASSIGN_NEWS_NO_STEPS |
+					 ASSIGN_NEWS_CONTINUED);
+	assign->history = news & ASSIGN_NEWS_CONTINUED ? DTSS_HISTORY_CONTINUED : DTSS_HISTORY_COPY;
+	if (news & ASSIGN_NEWS_NO_STEPS) {
+		in->failed |= assign->history != DTSS_HISTORY_COPY;
+		assign->history = DTSS_HISTORY_NONE;
+	}
 	assign->has_alternative = (news & ASSIGN_NEWS_ALTERNATIVE) != 0;
 	if (news & ASSIGN_NEWS_TOKEN) {
 		assign->token = wire_get_string(in, DTSS_ATTEMPT_TOKEN_LEN_MAX);

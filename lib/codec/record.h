@@ -77,6 +77,14 @@ struct record_timeout {
 	uint64_t longest_ms; /* the longest limit that the attempt has had; DTSS_NEVER: it once had none */
 };
 
+/* The state of a task's streams; see core/task/streams.c. The last two describe its last attempt. */
+struct record_streams {
+	uint32_t has_new_steps; /* 1: it has steps or waits that only a worker of release 0.10 understands. */
+	uint32_t keeps_attempt; /* 1: the next attempt must not overwrite the record of this one. */
+	/* For stdout and stderr: 1 plus the offset of the attempt's output in the stream that it continues, or 0 if it has none. */
+	uint32_t output_at[2];
+};
+
 /* What a TASK record says beyond struct dtss_task_record, which cannot grow: how retries and skips link tasks, and whether it has
  * heard its signal. 0: nothing. */
 struct record_links {
@@ -100,6 +108,7 @@ struct record_links {
 	uint64_t last_fence;  /* Of a succeeded retry: the newest fencing token of any task when it succeeded, or 0. */
 	uint64_t priority;    /* A priority that overrides the specification's, plus RECORD_PRIORITY_BIAS. */
 	struct record_timeout timeout;
+	struct record_streams streams;
 };
 
 #define RECORD_PRIORITY_BIAS (INT64_C(1) - INT32_MIN) /* The lowest priority is stored as 1. */
@@ -165,7 +174,8 @@ static inline int record_may_warn(const struct record_links *links)
 #define RECORD_FLOW (RECORD_SNOOZES + 1)
 #define RECORD_PRIORITY (RECORD_FLOW + 2)
 #define RECORD_TIMEOUT (RECORD_PRIORITY + 1)
-#define RECORD_NUMBERS (RECORD_TIMEOUT + 3)
+#define RECORD_OUTPUT (RECORD_TIMEOUT + 3)
+#define RECORD_NUMBERS (RECORD_OUTPUT + 2)
 #define RECORD_TASK_VALUE 59 /* bytes of a TASK's value, behind its id; then come the links */
 
 /*
@@ -210,6 +220,10 @@ static inline struct record_links record_links_of(const uint64_t *values, uint32
 	links.timeout.ms = values[RECORD_TIMEOUT];
 	links.timeout.granted_ms = values[RECORD_TIMEOUT + 1];
 	links.timeout.longest_ms = values[RECORD_TIMEOUT + 2];
+	links.streams.has_new_steps = (news & TASK_NEWS_NEW_STEPS) != 0;
+	links.streams.keeps_attempt = (news & TASK_NEWS_KEEPS_ATTEMPT) != 0;
+	links.streams.output_at[0] = (uint32_t)values[RECORD_OUTPUT];
+	links.streams.output_at[1] = (uint32_t)values[RECORD_OUTPUT + 1];
 	links.hold = news & (TASK_NEWS_HELD | TASK_NEWS_RELEASED);
 	links.unmet = (news & TASK_NEWS_UNMET) != 0;
 	return links;
@@ -244,7 +258,9 @@ static inline struct record_links record_links(const void *data, size_t len)
 		values[i] = wire_next64(&p);
 	if (news & TASK_NEWS_PRIORITY && end - p >= 8)
 		values[RECORD_PRIORITY] = wire_next64(&p);
-	for (i = RECORD_TIMEOUT; news & TASK_NEWS_TIMEOUT && i < RECORD_NUMBERS && end - p >= 8; i++)
+	for (i = RECORD_TIMEOUT; news & TASK_NEWS_TIMEOUT && i < RECORD_OUTPUT && end - p >= 8; i++)
+		values[i] = wire_next64(&p);
+	for (i = RECORD_OUTPUT; news & TASK_NEWS_OUTPUT && i < RECORD_NUMBERS && end - p >= 8; i++)
 		values[i] = wire_next64(&p);
 	return record_links_of(values, news);
 }

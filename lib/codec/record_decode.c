@@ -128,7 +128,8 @@ static void record_get_links(struct wire_in *in, uint64_t id, struct record_link
 		wire_get_news(in, ((1u << RECORD_LINKS) - 1) | TASK_NEWS_FOLLOWS | TASK_NEWS_HEARD | TASK_NEWS_HELD |
 					  TASK_NEWS_RELEASED | TASK_NEWS_ARRAY | TASK_NEWS_TOLERATED | TASK_NEWS_UNMET |
 					  TASK_NEWS_BYPASSED | TASK_NEWS_DEBOUNCE | TASK_NEWS_REPLACED |
-					  TASK_NEWS_SNOOZES | TASK_NEWS_FLOW | TASK_NEWS_PRIORITY | TASK_NEWS_TIMEOUT);
+					  TASK_NEWS_SNOOZES | TASK_NEWS_FLOW | TASK_NEWS_PRIORITY | TASK_NEWS_TIMEOUT |
+					  TASK_NEWS_NEW_STEPS | TASK_NEWS_KEEPS_ATTEMPT | TASK_NEWS_OUTPUT);
 	uint64_t values[RECORD_NUMBERS] = { 0 };
 	uint32_t i;
 
@@ -150,8 +151,12 @@ static void record_get_links(struct wire_in *in, uint64_t id, struct record_link
 		values[i] = wire_get64(in);
 	if (news & TASK_NEWS_PRIORITY)
 		values[RECORD_PRIORITY] = wire_get64(in);
-	for (i = RECORD_TIMEOUT; news & TASK_NEWS_TIMEOUT && i < RECORD_NUMBERS; i++)
+	for (i = RECORD_TIMEOUT; news & TASK_NEWS_TIMEOUT && i < RECORD_OUTPUT; i++)
 		values[i] = wire_get64(in);
+	for (i = RECORD_OUTPUT; news & TASK_NEWS_OUTPUT && i < RECORD_NUMBERS; i++) {
+		values[i] = wire_get64(in);
+		in->failed |= values[i] > UINT32_MAX;
+	}
 	*links = record_links_of(values, news);
 	if (links->debounce_at > links->debounce_by || links->debounce_by > INT64_MAX ||
 	    (links->replaced_by && links->replaced_by <= id))

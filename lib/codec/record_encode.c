@@ -188,6 +188,13 @@ size_t record_encode(const struct dtss_record_body *body, void *buf, size_t cap)
 	return wire_finish(&out);
 }
 
+static uint32_t record_streams_news(const struct record_streams *streams)
+{
+	return (streams->has_new_steps ? TASK_NEWS_NEW_STEPS : 0) |
+	       (streams->keeps_attempt ? TASK_NEWS_KEEPS_ATTEMPT : 0) |
+	       (streams->output_at[0] || streams->output_at[1] ? TASK_NEWS_OUTPUT : 0);
+}
+
 static void record_put_links(struct wire_out *out, const struct record_links *links)
 {
 	const uint64_t values[RECORD_LINKS] = { links->successor, links->culprit, links->first, links->key_hash };
@@ -201,7 +208,7 @@ static void record_put_links(struct wire_out *out, const struct record_links *li
 			(links->bypassed ? TASK_NEWS_BYPASSED : 0) | (links->debounce_by ? TASK_NEWS_DEBOUNCE : 0) |
 			(links->replaced_by ? TASK_NEWS_REPLACED : 0) | (links->snoozes ? TASK_NEWS_SNOOZES : 0) |
 			(links->flow || after_flow ? TASK_NEWS_FLOW : 0) | (links->priority ? TASK_NEWS_PRIORITY : 0) |
-			(links->timeout.ms ? TASK_NEWS_TIMEOUT : 0);
+			(links->timeout.ms ? TASK_NEWS_TIMEOUT : 0) | record_streams_news(&links->streams);
 	uint32_t i;
 
 	for (i = 0; i < RECORD_LINKS; i++)
@@ -234,6 +241,10 @@ static void record_put_links(struct wire_out *out, const struct record_links *li
 		wire_put64(out, links->timeout.ms);
 		wire_put64(out, links->timeout.granted_ms);
 		wire_put64(out, links->timeout.longest_ms);
+	}
+	if (news & TASK_NEWS_OUTPUT) {
+		wire_put64(out, links->streams.output_at[0]);
+		wire_put64(out, links->streams.output_at[1]);
 	}
 }
 

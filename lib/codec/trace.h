@@ -81,13 +81,16 @@
 	X(TRACE_STOP_BY, 46, "stop_by")                                                                                \
 	X(TRACE_TIMEOUT, 47, "timeout")                                                                                \
 	X(TRACE_EARLY_INDEX, 48, "early_index")                                                                        \
-	X(TRACE_DISCONNECT, 49, "disconnect")
+	X(TRACE_DISCONNECT, 49, "disconnect")                                                                          \
+	X(TRACE_NEW_STEPS, 50, "new_steps")                                                                            \
+	X(TRACE_KEEP_ATTEMPT, 51, "keep_attempt")                                                                      \
+	X(TRACE_OUTPUT_AT, 52, "output_at")
 
 enum trace_kind {
 #define TRACE_KIND_ENUM(name, value, text) name = value,
 	TRACE_KIND_MAP(TRACE_KIND_ENUM)
 #undef TRACE_KIND_ENUM
-		TRACE_KINDS = 50,
+		TRACE_KINDS = 53,
 	TRACE_NEWS = TRACE_STANDSTILL /* from this one on the first release knew none */
 };
 

@@ -90,7 +90,12 @@ enum heartbeat_news {
 };
 enum agent_news { AGENT_NEWS_EXTENDED = 1 };  /* two numbers for each attempt */
 enum attempt_news { ATTEMPT_NEWS_LEASE = 1 }; /* Release 0.6 rejects it, and so cannot reassign the task too early. */
-enum assign_news { ASSIGN_NEWS_TOKEN = 1, ASSIGN_NEWS_ALTERNATIVE = 2 /* a flag without a field */ };
+enum assign_news {
+	ASSIGN_NEWS_TOKEN = 1,
+	ASSIGN_NEWS_ALTERNATIVE = 2, /* a flag without a field, like the next two */
+	ASSIGN_NEWS_NO_STEPS = 4,
+	ASSIGN_NEWS_CONTINUED = 8
+};
 enum token_news { TOKEN_NEWS_OWNER = 1 };
 enum request_news {
 	REQUEST_NEWS_OWNER = 1,   /* of the query in a FIND or MANY */
@@ -120,13 +125,16 @@ enum task_news {
 	TASK_NEWS_ARRAY = 65536,      /* it is one: how far, behind all other numbers */
 	TASK_NEWS_TOLERATED = 131072, /* one number, after those of the array */
 	TASK_NEWS_UNMET = 262144,
-	TASK_NEWS_BYPASSED = 524288,   /* one number, after tolerated */
-	TASK_NEWS_DEBOUNCE = 1048576,  /* two numbers, after bypassed */
-	TASK_NEWS_REPLACED = 2097152,  /* one number, after those */
-	TASK_NEWS_SNOOZES = 4194304,   /* one number, after replaced */
-	TASK_NEWS_FLOW = 8388608,      /* two numbers, after snoozes */
-	TASK_NEWS_PRIORITY = 16777216, /* one number, after those */
-	TASK_NEWS_TIMEOUT = 33554432   /* three numbers, after priority */
+	TASK_NEWS_BYPASSED = 524288,    /* one number, after tolerated */
+	TASK_NEWS_DEBOUNCE = 1048576,   /* two numbers, after bypassed */
+	TASK_NEWS_REPLACED = 2097152,   /* one number, after those */
+	TASK_NEWS_SNOOZES = 4194304,    /* one number, after replaced */
+	TASK_NEWS_FLOW = 8388608,       /* two numbers, after snoozes */
+	TASK_NEWS_PRIORITY = 16777216,  /* one number, after those */
+	TASK_NEWS_TIMEOUT = 33554432,   /* three numbers, after priority */
+	TASK_NEWS_NEW_STEPS = 67108864, /* a flag without a field, like the next one */
+	TASK_NEWS_KEEPS_ATTEMPT = 134217728,
+	TASK_NEWS_OUTPUT = 268435456 /* two numbers, after those of the timeout */
 };
 enum group_news {
 	GROUP_NEWS_UNMET = 1,  /* one number */

@@ -23,6 +23,7 @@
 #include "core/rules.h"
 #include "core/task/meter.h"
 #include "core/task/notice.h"
+#include "core/task/streams.h"
 
 /*
  * A value of a program on top of the engine, such as a schedule: durable in the batch that holds what the verbs around the

@@ -325,7 +325,7 @@ const struct task *shared_twin(const struct task *t, const uint8_t *spec, size_t
 /* Gives t its policy and its lane: those of its twin, if it has one. DTSS_E_NOMEM. */
 int shared_get(struct dtss_sched *s, const struct dtss_task_spec *spec, const struct task *twin, struct task *t);
 /* Returns a new reference to the requirement of the task with this ID, or NULL if there is no memory. */
-struct requirement *requirement_get(struct dtss_sched *s, const struct dtss_task_spec *spec, size_t spec_len,
+struct requirement *requirement_get(struct dtss_sched *s, const struct dtss_task_spec *spec, const char *release,
 				    uint64_t id);
 
 /* Returns 1 if the task is older than the cluster. It may then require more than a newer task with the same specification. */

@@ -414,6 +414,7 @@ struct worker {
 	struct prefetch prefetch;
 	struct spare spare;
 	uint8_t has_release_7; /* 1: it has that release's tag, and so can read has_alternative in an assignment */
+	uint8_t has_release_10; /* likewise for history */
 	struct health health;
 	struct worker_shape shape;
 	struct worker *lower, *higher, *prev, *next; /* in the roster */

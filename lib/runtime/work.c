@@ -146,6 +146,7 @@ void hub_turn_takes(struct hub *h, struct dtss_time now)
 		work->task = taken.task.v;
 		work->fence = taken.fence;
 		work->attempt = taken.attempt;
+		work->history = dtss_node_work_history(h->node, taken.fence);
 		*h->work_last = work;
 		h->work_last = &work->next;
 		h->takes++;

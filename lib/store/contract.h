@@ -58,9 +58,12 @@ static inline enum contract_batch contract_batch_place(const struct dtss_batch *
 	return batch->last_seq == seq && batch->hash == hash && hash != 0 ? CONTRACT_RESENT : CONTRACT_FOREIGN;
 }
 
-/* Returns the most bytes of one LOG_APPEND or LOG_READ. A result is written at once, so that it is never incomplete. */
+/* Returns the most bytes of one LOG_APPEND or LOG_READ. A result or a copy of steps is written at once, so that it is never
+ * incomplete. */
 static inline size_t contract_chunk_max(const struct dtss_log_chunk *chunk)
 {
+	if (chunk->stream == DTSS_LOG_STEPS)
+		return DTSS_JOB_STEPS_BYTES_MAX;
 	return chunk->stream == DTSS_LOG_RESULT ? DTSS_RESULT_CHUNK_MAX : DTSS_LOG_CHUNK_MAX;
 }
 

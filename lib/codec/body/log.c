@@ -24,6 +24,12 @@ void request_put_log_append(struct wire_out *out, const struct dtss_request *r)
 	wire_put_bytes(out, chunk->data, chunk->len);
 }
 
+/* The node explains a result or a chunk of steps that is too long. */
+static size_t log_append_len_max(uint32_t stream)
+{
+	return stream == DTSS_LOG_RESULT || stream == DTSS_LOG_STEPS ? SIZE_MAX : DTSS_LOG_CHUNK_MAX;
+}
+
 void request_get_log_append(struct pass *p, struct dtss_request *r)
 {
 	struct dtss_log_chunk *chunk = &r->u.log_append.chunk;
@@ -32,7 +38,7 @@ void request_get_log_append(struct pass *p, struct dtss_request *r)
 	chunk->fence = wire_get64(&p->in);
 	chunk->stream = wire_get32(&p->in);
 	chunk->offset = wire_get64(&p->in);
-	chunk->len = pass_count(p, chunk->stream == DTSS_LOG_RESULT ? SIZE_MAX : DTSS_LOG_CHUNK_MAX, 1);
+	chunk->len = pass_count(p, log_append_len_max(chunk->stream), 1);
 	chunk->data = wire_get_bytes(&p->in, chunk->len);
 }
 

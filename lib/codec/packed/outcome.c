@@ -21,6 +21,7 @@
 #define PACKED_TRANSIENT 65541
 #define PACKED_STORAGE 65542
 #define PACKED_SUSPENDED 65543
+#define PACKED_CONTINUED 65544
 #define PACKED_LOST_STOPPING 65550
 #define PACKED_LOST_SHARED 65551
 #define PACKED_LOST_ALONE 65552
@@ -65,6 +66,7 @@ static const int32_t packed_errs[] = {
 	[DTSS_CIRCUMSTANCE_LOST_ALONE] = PACKED_LOST_ALONE,
 	[DTSS_CIRCUMSTANCE_STORAGE] = PACKED_STORAGE,
 	[DTSS_CIRCUMSTANCE_SUSPENDED] = PACKED_SUSPENDED,
+	[DTSS_CIRCUMSTANCE_CONTINUED] = PACKED_CONTINUED,
 };
 #define PACKED_ERR_COUNT (sizeof packed_errs / sizeof packed_errs[0])
 
@@ -387,6 +389,8 @@ uint32_t outcome_control(const struct dtss_typed_outcome *o, uint64_t *ret_delay
 		return failed ? DTSS_CONTROL_RETRY : DTSS_CONTROL_SNOOZE;
 	if (o->cause == DTSS_CAUSE_RELEASED && o->circumstance == DTSS_CIRCUMSTANCE_SUSPENDED)
 		return DTSS_CONTROL_SUSPEND;
+	if (o->cause == DTSS_CAUSE_RELEASED && o->circumstance == DTSS_CIRCUMSTANCE_CONTINUED)
+		return DTSS_CONTROL_SNOOZE;
 	return failed && o->circumstance == DTSS_CIRCUMSTANCE_PERMANENT ? DTSS_CONTROL_FATAL : DTSS_CONTROL_NONE;
 }
 

@@ -278,7 +278,9 @@ void dispatch_renumber(struct dtss_sched *s)
 
 int dispatch_grant(struct dtss_sched *s, struct dtss_time now, struct task *t, struct worker *w, size_t *budget)
 {
-	if (batch_reserve(s, 1, BATCH_BYTES) != 0 || attempt_reserve(s, t, t->attempt_count + 1) != 0 ||
+	const size_t records = task_kin(t)->links.snoozes > 0 ? 2 : 1; /* See streams_grant(). */
+
+	if (batch_reserve(s, records, records * BATCH_BYTES) != 0 || attempt_reserve(s, t, t->attempt_count + 1) != 0 ||
 	    (task_limited(t) && limit_reserve(s, t) != 0))
 		return DTSS_E_NOMEM;
 	if (s->stamp == UINT32_MAX)

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "core/dispatch/fair.h"
+#include "codec/spec.h"
+#include "core/task/streams.h"
 
 /* Creates and frees lanes, lines and tenants. Each exists only as long as a task refers to it. */
 
@@ -206,10 +208,10 @@ static const char *tenant_key(const struct queue *q, const struct dtss_task_spec
 	return q->fair.by_owner ? "" : NULL;
 }
 
-struct lane *lane_get(struct dtss_sched *s, struct queue *q, const struct dtss_task_spec *spec, size_t spec_len,
+struct lane *lane_get(struct dtss_sched *s, struct queue *q, const struct dtss_task_spec *spec, const char *release,
 		      uint64_t id)
 {
-	struct requirement *n = requirement_get(s, spec, spec_len, id);
+	struct requirement *n = requirement_get(s, spec, release, id);
 	const char *key = tenant_key(q, spec);
 	struct lane *keyless, *lane;
 
@@ -221,6 +223,18 @@ struct lane *lane_get(struct dtss_sched *s, struct queue *q, const struct dtss_t
 		return keyless;
 	lane = lane_get_keyed(s, keyless, key);
 	lane_put(s, keyless);
+	return lane;
+}
+
+struct lane *lane_get_for(struct dtss_sched *s, const struct task *t)
+{
+	struct dtss_task_spec *spec;
+	struct lane *lane;
+
+	if (spec_decode(task_spec(t), t->spec_len, &s->mem, &spec) != 0)
+		return NULL;
+	lane = lane_get(s, t->queue, spec, streams_release_tag(t, spec), t->ready.id);
+	dtss_spec_free(spec, &s->mem);
 	return lane;
 }
 

@@ -118,9 +118,12 @@ struct fair_state {
 	struct worker *reserved; /* ordered by the IDs of their tasks */
 };
 
-/* Returns a new reference to the lane for a task of that queue, or NULL if there is no memory. */
-struct lane *lane_get(struct dtss_sched *s, struct queue *q, const struct dtss_task_spec *spec, size_t spec_len,
+/* Returns a new reference to the lane for a task of that queue, or NULL if there is no memory. release is the tag of
+ * the oldest release that can run the task, or NULL. */
+struct lane *lane_get(struct dtss_sched *s, struct queue *q, const struct dtss_task_spec *spec, const char *release,
 		      uint64_t id);
+/* Like lane_get(), for a task that has a queue. */
+struct lane *lane_get_for(struct dtss_sched *s, const struct task *t);
 void lane_put(struct dtss_sched *s, struct lane *lane); /* The queue must still exist. */
 
 #endif

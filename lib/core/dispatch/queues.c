@@ -31,14 +31,10 @@ void queues_put(struct dtss_sched *s, uint32_t number)
 static int queues_move(struct dtss_sched *s, struct task *t)
 {
 	int is_ready = t->ready.queued && !task_kin(t)->gated;
-	struct dtss_task_spec *spec;
 	struct lane *lane;
 
 	DTSS_ASSERT(t->lane->requirement->pool.queue == 0);
-	if (spec_decode(task_spec(t), t->spec_len, &s->mem, &spec) != 0)
-		return DTSS_E_NOMEM;
-	lane = lane_get(s, t->queue, spec, t->spec_len, t->ready.id);
-	dtss_spec_free(spec, &s->mem);
+	lane = lane_get_for(s, t);
 	if (!lane)
 		return DTSS_E_NOMEM;
 	DTSS_ASSERT(lane->requirement->pool.queue != 0);

@@ -287,11 +287,10 @@ static struct requirement *requirement_with(struct dtss_sched *s, const struct d
 	return requirement_of(s, &with, takes_sort_of(spec));
 }
 
-struct requirement *requirement_get(struct dtss_sched *s, const struct dtss_task_spec *spec, size_t spec_len,
+struct requirement *requirement_get(struct dtss_sched *s, const struct dtss_task_spec *spec, const char *release,
 				    uint64_t id)
 {
 	static const char *const local[] = { DTSS_TAG_LOCAL };
-	const char *release = spec_release_tag(spec, spec_len);
 	const int needs_local = !spec->tag_count && !spec->shared_env_count;
 	struct dtss_task_spec bound;
 

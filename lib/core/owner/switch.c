@@ -11,14 +11,11 @@ struct owner_move {
 
 static int owner_switch_add(struct dtss_sched *s, struct owner_switch *change, struct task *t)
 {
-	struct dtss_task_spec *spec;
 	struct lane *lane;
 
-	if (sched_grow(s, (void **)&change->moves, &change->cap, change->count + 1, sizeof *change->moves) != 0 ||
-	    spec_decode(task_spec(t), t->spec_len, &s->mem, &spec) != 0)
+	if (sched_grow(s, (void **)&change->moves, &change->cap, change->count + 1, sizeof *change->moves) != 0)
 		return DTSS_E_NOMEM;
-	lane = lane_get(s, t->queue, spec, t->spec_len, t->ready.id);
-	dtss_spec_free(spec, &s->mem);
+	lane = lane_get_for(s, t);
 	if (lane == NULL)
 		return DTSS_E_NOMEM;
 	change->moves[change->count++] = (struct owner_move){ t, lane };

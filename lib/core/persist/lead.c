@@ -7,6 +7,7 @@
 #include "base/sort.h"
 #include "core/owner/owner.h"
 #include "core/dispatch/avoid.h"
+#include "core/task/streams.h"
 
 /*
  * From records to an engine that decides: joins what was loaded, starts every lease in full, and continues every wait
@@ -217,7 +218,7 @@ static int lead_join(struct dtss_sched *s, struct task *t, struct dtss_time now)
 				     0);
 	if (!lead_whole(s, t))
 		return DTSS_E_CORRUPT;
-	if (owner_join(s, t) != 0)
+	if (owner_join(s, t) != 0 || streams_join(s, t) != 0)
 		return DTSS_E_NOMEM;
 	staged_key_join(t);
 	if ((t->flags & LOADED_MORE) || t->state == DTSS_TASK_BLOCKED ||

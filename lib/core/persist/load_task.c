@@ -156,7 +156,7 @@ static int load_said(struct dtss_sched *s, const struct load_spec *in, struct lo
 	notice_asked(s, spec);
 	ret->queue = queue_get(s, spec->queue);
 	ret->policy = ret->queue ? policy_get(s, &spec->retry) : NULL;
-	ret->lane = ret->policy ? lane_get(s, ret->queue, spec, in->spec_len, in->id) : NULL;
+	ret->lane = ret->policy ? lane_get(s, ret->queue, spec, spec_release_tag(spec, in->spec_len), in->id) : NULL;
 	ret->key = NULL;
 	error = ret->lane ? 0 : DTSS_E_NOMEM;
 	if (!error && spec->key)

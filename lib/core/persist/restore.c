@@ -4,6 +4,7 @@
 #include "core/dispatch/fair.h"
 #include "core/owner/owner.h"
 #include "core/worker/health.h"
+#include "core/task/streams.h"
 
 /*
  * An engine from the pieces of a snapshot. Until the last piece it does not lead, so no verb sees it half made. What
@@ -34,6 +35,8 @@ static int restore_join(struct dtss_sched *s, struct task *t)
 	DTSS_ASSERT(s->epoch == 0);
 	DTSS_ASSERT(s->restoring);
 	staged_key_join(t);
+	if (!error)
+		error = streams_join(s, t);
 	if (!error && t->flags & LOADED_MORE)
 		error = lead_key(s, t, &spec);
 	if (!error && spec && !t->attempt_count && (t->state == DTSS_TASK_BLOCKED || t->state == DTSS_TASK_HELD))

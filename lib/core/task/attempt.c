@@ -14,6 +14,7 @@
 #include "core/worker/health.h"
 #include "core/dispatch/prefetch.h"
 #include "core/dispatch/spare.h"
+#include "core/task/streams.h"
 
 int attempt_reserve(struct dtss_sched *s, struct task *t, uint32_t count)
 {
@@ -143,7 +144,7 @@ static void attempt_overwrite(struct dtss_sched *s, struct task *t)
 {
 	const struct attempt *a = &t->tries->at[t->attempt_count - 1];
 
-	if (!prefetch_void(s, t) && !(snooze_was_last(t) && !attempt_outcome(a, NULL).has_stored))
+	if (!prefetch_void(s, t) && !streams_allow_overwrite(t))
 		return;
 	if (a->cause == DTSS_CAUSE_LOST && sched_since(s, RULES_0_6))
 		return; /* S53: the worker may have run the task without reporting the start. */
@@ -203,6 +204,7 @@ void attempt_grant(struct dtss_sched *s, struct dtss_time now, struct task *t, s
 		health_granted(s, now, w, a->fence);
 	prefetch_granted(s, now, w, a->fence);
 	batch_mark_task(s, t, MARK_ATTEMPT);
+	streams_grant(s, t);
 	task_move(s, now, t, DTSS_TASK_LEASED, DTSS_CAUSE_NONE);
 	action_assign(s, t, s->cfg.lease_ms);
 }

@@ -168,6 +168,6 @@ int shared_get(struct dtss_sched *s, const struct dtss_task_spec *spec, const st
 		return 0;
 	}
 	t->policy = policy_get(s, &spec->retry);
-	t->lane = t->policy ? lane_get(s, t->queue, spec, t->spec_len, t->ready.id) : NULL;
+	t->lane = t->policy ? lane_get(s, t->queue, spec, spec_release_tag(spec, t->spec_len), t->ready.id) : NULL;
 	return t->lane ? 0 : DTSS_E_NOMEM;
 }

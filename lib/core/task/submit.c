@@ -13,6 +13,7 @@
 #include "core/task/delay.h"
 #include "core/task/affinity.h"
 #include "core/task/unique.h"
+#include "core/task/streams.h"
 
 /*
  * A submit in two steps, so that many are all or nothing: prepare checks and allocates each (its key is in the table
@@ -502,6 +503,8 @@ static int submit_one(struct dtss_sched *s, struct dtss_time now, const struct d
 {
 	int error = array_prepare(s, spec, t);
 
+	if (!error)
+		error = streams_join(s, t);
 	if (!error && spec->flags & DTSS_SPEC_UNIQUE)
 		error = prepare_key(s, spec, 0, t);
 	if (!error)

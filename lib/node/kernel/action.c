@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
+#include <dtss/durable.h>
 #include "core/driver.h"
+#include "node/kernel/cluster/gate.h"
 #include "node/kernel/node.h"
 
 #define NODE_EVENTS_MIN 64
@@ -31,6 +33,10 @@ static void node_action_send(struct dtss_node *n, const struct dtss_action *acti
 	char token[DTSS_ATTEMPT_TOKEN_LEN_MAX + 1];
 
 	if (message.type == DTSS_MESSAGE_ASSIGN) {
+		/* compat 0.9: a leader of that release, which could take over during the attempt, copies no steps. */
+		if (message.u.assign.history == DTSS_HISTORY_CONTINUED &&
+		    dtss_node_cluster_release(n) == GATE_LAST_RELEASE)
+			message.u.assign.history = DTSS_HISTORY_COPY;
 		message.u.assign.token = n->hooks->token(n, &message.u.assign, token);
 		if (n->hooks->assign(n, worker, local, &message))
 			return;

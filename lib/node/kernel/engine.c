@@ -138,6 +138,30 @@ int node_engine_stop_by(struct dtss_node *n, struct dtss_time now, dtss_task_id 
 	return engine_task_and_number(n, TRACE_STOP_BY, now, lease_stop_by(n->sched, now, id, wait_ms), id, wait_ms);
 }
 
+int node_engine_new_steps(struct dtss_node *n, struct dtss_time now, dtss_task_id id)
+{
+	return engine_number(n, TRACE_NEW_STEPS, now, streams_note_new_steps(n->sched, now, id), id.v);
+}
+
+int node_engine_keep_attempt(struct dtss_node *n, struct dtss_time now, dtss_task_id id)
+{
+	return engine_number(n, TRACE_KEEP_ATTEMPT, now, streams_keep_attempt(n->sched, now, id), id.v);
+}
+
+int node_engine_output_at(struct dtss_node *n, struct dtss_time now, dtss_task_id id, uint32_t index, uint32_t offset)
+{
+	const int rc = streams_place_output(n->sched, now, id, index, offset);
+	struct wire_out out;
+
+	if (rc < 0 || !node_trace_call(n, &out, TRACE_OUTPUT_AT, 0, now, rc, 8 + 4 + 4))
+		return rc;
+	wire_put64(&out, id.v);
+	wire_put32(&out, index);
+	wire_put32(&out, offset);
+	node_trace_done(n, &out);
+	return rc;
+}
+
 void node_engine_waits(struct dtss_node *n, struct dtss_time now, dtss_task_id waiter, dtss_task_id awaited)
 {
 	(void)engine_number(n, TRACE_YIELD, now, isolate_yield(n->sched, now, waiter), waiter.v);

@@ -226,6 +226,9 @@ int node_engine_attach(struct dtss_node *n, struct dtss_time now, const char *na
 void node_engine_waits(struct dtss_node *n, struct dtss_time now, dtss_task_id waiter, dtss_task_id awaited);
 int node_engine_priority(struct dtss_node *n, struct dtss_time now, dtss_task_id id, int32_t priority);
 int node_engine_early_index(struct dtss_node *n, struct dtss_time now, dtss_task_id id);
+int node_engine_new_steps(struct dtss_node *n, struct dtss_time now, dtss_task_id id);
+int node_engine_keep_attempt(struct dtss_node *n, struct dtss_time now, dtss_task_id id);
+int node_engine_output_at(struct dtss_node *n, struct dtss_time now, dtss_task_id id, uint32_t index, uint32_t offset);
 int node_engine_timeout(struct dtss_node *n, struct dtss_time now, dtss_task_id id, uint64_t timeout_ms);
 int node_engine_extend(struct dtss_node *n, struct dtss_time now, dtss_task_id id, uint64_t lease_ms);
 int node_engine_stop_by(struct dtss_node *n, struct dtss_time now, dtss_task_id id, uint64_t wait_ms);

@@ -108,6 +108,7 @@ union request_op {
 	struct {
 		struct dtss_log_chunk chunk;
 		struct node_steps *steps; /* NULL unless it searches the attempts for step results */
+		struct node_append *append; /* NULL unless it appends steps, or output to a continued stream */
 		uint64_t deadline_ns;     /* of the wait in node_guest_await() */
 		uint32_t attempt;
 		int takes_large; /* 1: the client has room for a result of DTSS_RESULT_LEN_MAX bytes. */

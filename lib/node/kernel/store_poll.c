@@ -98,6 +98,14 @@ static int node_store_has_failed(const struct dtss_node *n, const struct dtss_st
 	       (done->result == DTSS_E_IO || (done->result == DTSS_E_CORRUPT && done->type == DTSS_STORE_LOG_APPEND));
 }
 
+/* Returns 1 if the engine may hold a success whose result is lost. */
+static int node_store_has_lost_result(const struct dtss_node *n, const struct node_request *r,
+				      const struct dtss_store_done *done)
+{
+	return done->type == DTSS_STORE_LOG_APPEND && done->result < 0 && r->seq > n->stored &&
+	       OP_LOG(r).chunk.stream == DTSS_LOG_RESULT;
+}
+
 static void node_store_done(struct dtss_node *n, struct dtss_time now, const struct dtss_store_done *done)
 {
 	struct node_request *r;
@@ -125,9 +133,7 @@ static void node_store_done(struct dtss_node *n, struct dtss_time now, const str
 		n->hooks->completion(n, now, done);
 		return;
 	}
-	/* In the first case, the engine holds a success whose result is lost. */
-	if ((done->type == DTSS_STORE_LOG_APPEND && done->result < 0 && r->seq > n->stored) ||
-	    node_store_has_failed(n, done)) {
+	if (node_store_has_lost_result(n, r, done) || node_store_has_failed(n, done)) {
 		node_recover(n, now, done->result); /* This answers r. */
 		return;
 	}

@@ -220,6 +220,14 @@ static int replay_priority(struct dtss_replay *r, struct wire_in *in)
 	return replay_whole(in) ? priority_set(r->sched, r->info.now, id, priority) : 0;
 }
 
+static int replay_output_at(struct dtss_replay *r, struct wire_in *in)
+{
+	const dtss_task_id id = { wire_get64(in) };
+	const uint32_t index = wire_get32(in), offset = wire_get32(in);
+
+	return replay_whole(in) ? streams_place_output(r->sched, r->info.now, id, index, offset) : 0;
+}
+
 static int replay_barrier(struct dtss_replay *r, struct wire_in *in)
 {
 	const uint64_t below = wire_get64(in);
@@ -256,6 +264,9 @@ static const struct replay_method {
 	[TRACE_YIELD] = { .by_task = isolate_yield },
 	[TRACE_WAIVE] = { .by_task = isolate_waive },
 	[TRACE_RECALL] = { .by_task = prefetch_recall },
+	[TRACE_NEW_STEPS] = { .by_task = streams_note_new_steps },
+	[TRACE_KEEP_ATTEMPT] = { .by_task = streams_keep_attempt },
+	[TRACE_OUTPUT_AT] = { .decode = replay_output_at },
 	[TRACE_EXTEND] = { .by_task_and_number = lease_extend },
 	[TRACE_STOP_BY] = { .by_task_and_number = lease_stop_by },
 	[TRACE_TIMEOUT] = { .by_task_and_number = timeout_set },

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
+#include <dtss/durable.h>
 #include "node/worker/local.h"
 
 /*
@@ -38,47 +39,62 @@ static int book_reserve(struct dtss_node *n, struct node_book *book, size_t len)
 	return 0;
 }
 
-/* 1: it is in the book. Or DTSS_E_VERSION, DTSS_E_CORRUPT. */
+/* 1: it is in the book. DTSS_E_VERSION: its record is no value, or has an unknown format. DTSS_E_CORRUPT. */
 static int book_find(const struct node_book *book, const char *name, struct dtss_step *ret_step)
 {
 	size_t at, used;
 	int rc;
 
 	for (at = 0; at < book->len; at += used) {
-		rc = dtss_step_decode(book->bytes + at, book->len - at, ret_step, &used);
+		struct dtss_step_record record = { .size = sizeof record };
+
+		rc = dtss_step_record_decode(book->bytes + at, book->len - at, &record, &used);
 		if (rc < 0)
-			return rc;
-		if (strcmp(ret_step->name, name) == 0)
-			return 1;
+			return rc == DTSS_E_AGAIN ? DTSS_E_CORRUPT : rc;
+		if (strcmp(record.name, name) != 0)
+			continue;
+		*ret_step = (struct dtss_step){ record.name, record.value, record.value_len };
+		return record.kind == DTSS_STEP_VALUE ? 1 : DTSS_E_VERSION;
 	}
 	return 0;
 }
 
-static int book_read(struct dtss_node *n, struct dtss_time now, struct node_taken *taken)
+/* Returns 1 if the page was full, so that another may follow. */
+static int book_read_page(struct dtss_node *n, struct dtss_time now, struct node_taken *taken)
 {
 	struct node_book *book = &taken->book;
 	struct dtss_request request = { .size = sizeof request, .type = DTSS_REQUEST_LOG_READ };
 	struct node_request *r;
 	int rc;
 
-	if (book->is_known)
-		return 0;
 	request.u.log_read.task = taken->task;
-	request.u.log_read.chunk.stream = DTSS_LOG_STEPS;
-	request.u.log_read.chunk.len = DTSS_STEPS_BYTES_MAX;
+	request.u.log_read.chunk =
+		(struct dtss_log_chunk){ .stream = DTSS_LOG_STEPS, .offset = book->len, .len = DTSS_LOG_CHUNK_MAX };
 	rc = node_call(n, now, &request, &r);
 	if (rc != 0)
 		return rc;
-	book->len = 0;
 	rc = book_reserve(n, book, r->answer.u.log.len);
 	if (rc == 0) {
 		if (r->answer.u.log.len > 0)
-			memcpy(book->bytes, r->answer.u.log.data, r->answer.u.log.len);
-		book->len = r->answer.u.log.len;
+			memcpy(book->bytes + book->len, r->answer.u.log.data, r->answer.u.log.len);
+		book->len += r->answer.u.log.len;
 		book->own = r->answer.u.log.ended ? 0 : book->len;
-		book->is_known = 1;
+		rc = r->answer.u.log.len == DTSS_LOG_CHUNK_MAX;
 	}
 	node_request_free(n, r);
+	return rc;
+}
+
+static int book_read(struct dtss_node *n, struct dtss_time now, struct node_taken *taken)
+{
+	int rc = 1;
+
+	if (taken->book.is_known)
+		return 0;
+	taken->book.len = 0;
+	while (rc == 1)
+		rc = book_read_page(n, now, taken);
+	taken->book.is_known = rc == 0;
 	return rc;
 }
 

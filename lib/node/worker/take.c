@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
+#include <dtss/durable.h>
 #include "agent/tune.h"
 #include "node/worker/local.h"
 #include "node/worker/tune.h"
@@ -107,6 +108,13 @@ const char *dtss_node_work_token(const struct dtss_node *node, uint64_t fence)
 int dtss_node_work_has_alternative(const struct dtss_node *node, uint64_t fence)
 {
 	return node_is_own(node) && !node->forked && node->agent != NULL && agent_has_alternative(node->agent, fence);
+}
+
+uint32_t dtss_node_work_history(const struct dtss_node *node, uint64_t fence)
+{
+	if (!node_is_own(node) || node->forked || node->agent == NULL)
+		return DTSS_HISTORY_COPY;
+	return agent_history(node->agent, fence);
 }
 
 int dtss_node_stop_by(struct dtss_node *node, struct dtss_time now, uint64_t stop_ms)

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 #include <dtss/warning.h>
+#include "codec/outcome.h"
 #include "codec/prefetch.h"
 #include "codec/progress.h"
 #include "core/driver.h"
 #include "node/ops/ops.h"
+#include "node/ops/log/append.h"
 #include "node/ops/log/result.h"
 
 /* Log bytes go past the engine, straight to the store; the engine only says whose they may be. */
@@ -34,11 +36,8 @@ static int node_log_check(struct dtss_node *n, struct node_request *r, const str
 		node_answer_error(n, r, DTSS_E_TOO_BIG, "offset", "at most 16777216 bytes of input");
 		return 0;
 	}
-	if (chunk->stream == DTSS_LOG_STEPS && r->answer.type == DTSS_REQUEST_LOG_APPEND &&
-	    chunk->offset + chunk->len > DTSS_STEPS_BYTES_MAX) {
-		node_answer_error(n, r, DTSS_E_TOO_BIG, "offset", "at most 1048576 bytes of step results");
-		return 0;
-	}
+	if (chunk->stream == DTSS_LOG_STEPS && r->answer.type == DTSS_REQUEST_LOG_APPEND)
+		return node_append_check_steps(n, r, chunk);
 	if (chunk->len > DTSS_LOG_CHUNK_MAX) {
 		node_answer_error(n, r, DTSS_E_TOO_BIG, "len", "at most 1048576 bytes at a time");
 		return 0;
@@ -142,7 +141,7 @@ void node_op_log_append(struct dtss_node *n, struct dtss_time now, struct node_r
 	}
 	if (node_log_is_output(chunk.stream) && chunk.fence > n->ops->output_fence)
 		n->ops->output_fence = chunk.fence;
-	node_log_ask(n, r, DTSS_STORE_LOG_APPEND, &chunk, chunk.stream == DTSS_LOG_STEPS ? node_engine_seq(n) : 0);
+	node_append_begin(n, now, r, &chunk);
 }
 
 void node_op_log_read(struct dtss_node *n, struct dtss_time now, struct node_request *r,
@@ -186,6 +185,19 @@ static void node_log_none(struct dtss_node *n, struct node_request *r, uint64_t 
 	}
 	node_answer_words(r, &problem);
 	node_answer(n, r, DTSS_E_NOT_FOUND, seq);
+}
+
+int node_log_is_continuation(const struct dtss_task_view *view, size_t index)
+{
+	const struct dtss_outcome *before = index > 0 ? &view->attempts[index - 1].outcome : NULL;
+
+	return before != NULL && before->cause == DTSS_CAUSE_RELEASED &&
+	       outcome_circumstance(before->err) == DTSS_CIRCUMSTANCE_CONTINUED;
+}
+
+uint64_t node_log_fence(const struct dtss_task_view *view, size_t index)
+{
+	return view->attempts[node_log_is_continuation(view, index) ? index - 1 : index].fence;
 }
 
 static const struct dtss_attempt_view *node_log_attempt(const struct dtss_task_view *view, uint32_t attempt)
@@ -241,12 +253,14 @@ void node_log_task(struct dtss_node *n, struct node_request *r, const struct dts
 		node_answer(n, r, 0, seq);
 		return;
 	}
-	OP_LOG(r).chunk.fence = attempt->fence;
+	OP_LOG(r).chunk.fence = node_append_is_continued(OP_LOG(r).chunk.stream) ?
+					node_log_fence(view, (size_t)(attempt - view->attempts)) :
+					attempt->fence;
 	r->answer.u.log.attempt = attempt->attempt;
 	r->answer.u.log.ended = attempt->state == DTSS_ATTEMPT_ENDED && !node_log_is_returned(view);
 	/* A client that follows a new attempt reads its empty streams several times, which is not worth the round trips. */
 	if (node_store_is_remote(n) && node_log_is_output(OP_LOG(r).chunk.stream) &&
-	    attempt->fence > n->ops->output_fence) {
+	    OP_LOG(r).chunk.fence > n->ops->output_fence) {
 		r->answer.u.log.offset = OP_LOG(r).chunk.offset;
 		node_answer(n, r, 0, seq);
 		return;
@@ -283,7 +297,6 @@ static void node_log_result(struct dtss_node *n, struct node_request *r, const s
 static void log_resume(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 		       const struct dtss_store_done *done)
 {
-	(void)now;
 	if (!node_log_is_it(r, done)) {
 		node_answer(n, r, DTSS_E_CORRUPT, 0);
 		return;
@@ -292,12 +305,12 @@ static void log_resume(struct dtss_node *n, struct dtss_time now, struct node_re
 		node_log_result(n, r, done);
 		return;
 	}
-	if (done->type == DTSS_STORE_LOG_APPEND && node_steps_too_late(n, r, done)) {
-		node_answer(n, r, DTSS_E_FENCED, node_engine_seq(n));
-		return;
-	}
 	if (done->type == DTSS_STORE_LOG_READ && node_steps_go_on(n, r, done))
 		return;
+	if (OP_LOG(r).append != NULL) {
+		node_append_resume(n, now, r, done);
+		return;
+	}
 	r->answer.u.log.offset = done->u.log.offset;
 	if (done->result == 0 && done->type == DTSS_STORE_LOG_READ) {
 		r->answer.u.log.data = keep_bytes(&r->keep, done->u.log.data, done->u.log.len);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdlib.h>
 #include <string.h>
+#include "node/ops/log/append.h"
 #include "node/ops/ops.h"
 
 /*
@@ -11,16 +12,35 @@
 struct node_steps {
 	uint64_t *fences;
 	size_t left; /* to look at */
+	uint64_t live_fence; /* under which the live attempt stores its steps, or 0 */
 	dtss_task_id before;
 	const char *try; /* DTSS_LABEL_TRY, which a rerun changes and a retry does not */
+	uint64_t offset; /* of the bytes that are wanted */
+	size_t len;
+	int is_probing; /* 1: The stream has nothing at that offset, and the current read shows whether it is empty. */
 };
+
+int node_steps_is_searching(const struct node_request *r)
+{
+	return (r->answer.type == DTSS_REQUEST_LOG_READ || r->answer.type == DTSS_REQUEST_LOG_APPEND) &&
+	       OP_LOG(r).steps != NULL;
+}
+
+static void steps_answer_empty(struct dtss_node *n, struct node_request *r)
+{
+	r->answer.u.log.offset = OP_LOG(r).steps->offset;
+	OP_LOG(r).steps = NULL;
+	node_answer(n, r, 0, r->seq);
+}
 
 void node_steps_none(struct dtss_node *n, struct node_request *r)
 {
-	OP_LOG(r).steps = NULL;
-	r->answer.u.log.offset = OP_LOG(r).chunk.offset;
+	if (r->answer.type == DTSS_REQUEST_LOG_APPEND) {
+		node_append_refuse_gap(n, r);
+		return;
+	}
 	r->answer.u.log.ended = 1;
-	node_answer(n, r, 0, r->seq);
+	steps_answer_empty(n, r);
 }
 
 static void steps_look(struct dtss_node *n, struct node_request *r)
@@ -31,8 +51,11 @@ static void steps_look(struct dtss_node *n, struct node_request *r)
 
 	if (steps->left > 0) {
 		OP_LOG(r).chunk.fence = steps->fences[--steps->left];
-		r->answer.u.log.ended = r->answer.u.log.ended ||
-					!dtss_sched_fence_live(n->sched, r->task, OP_LOG(r).chunk.fence);
+		OP_LOG(r).chunk.offset = steps->offset;
+		OP_LOG(r).chunk.len = steps->len;
+		steps->is_probing = 0;
+		if (r->answer.type == DTSS_REQUEST_LOG_READ)
+			r->answer.u.log.ended = OP_LOG(r).chunk.fence != steps->live_fence;
 		node_log_ask(n, r, DTSS_STORE_LOG_READ, &OP_LOG(r).chunk, r->seq);
 		return;
 	}
@@ -62,7 +85,6 @@ void node_steps_task(struct dtss_node *n, struct node_request *r, const struct d
 {
 	struct node_steps *steps = OP_LOG(r).steps != NULL ? OP_LOG(r).steps : keep_take(&r->keep, sizeof *steps);
 	const char *label = slot_label(view->spec, DTSS_LABEL_TRY);
-	size_t i;
 
 	label = label != NULL ? label : "";
 	r->seq = seq > r->seq ? seq : r->seq;
@@ -74,28 +96,42 @@ void node_steps_task(struct dtss_node *n, struct node_request *r, const struct d
 		steps->fences = keep_array(&r->keep, view->attempt_count, sizeof steps->fences[0]);
 		steps->try = keep_string(&r->keep, label);
 	}
-	if (r->keep.failed) {
+	if (steps == NULL || r->keep.failed) {
 		node_answer(n, r, DTSS_E_NOMEM, 0);
 		return;
 	}
-	for (i = 0; i < view->attempt_count; i++)
-		steps->fences[i] = view->attempts[i].fence;
-	steps->left = view->attempt_count;
+	if (OP_LOG(r).steps == NULL) {
+		steps->offset = OP_LOG(r).chunk.offset;
+		steps->len = OP_LOG(r).chunk.len;
+	}
+	steps->left = 0;
+	steps->live_fence = 0;
+	for (size_t i = 0; i < view->attempt_count; i++) {
+		if (!node_log_is_continuation(view, i))
+			steps->fences[steps->left++] = view->attempts[i].fence;
+		if (view->attempts[i].state != DTSS_ATTEMPT_ENDED)
+			steps->live_fence = node_log_fence(view, i);
+	}
 	steps->before.v = steps_are_repeated(view) ? 0 : view->retry_of.v;
 	OP_LOG(r).steps = steps;
 	steps_look(n, r);
 }
 
-int node_steps_too_late(const struct dtss_node *n, const struct node_request *r, const struct dtss_store_done *done)
-{
-	return OP_LOG(r).chunk.stream == DTSS_LOG_STEPS && done->result == 0 &&
-	       !dtss_sched_fence_live(n->sched, r->task, OP_LOG(r).chunk.fence);
-}
-
 int node_steps_go_on(struct dtss_node *n, struct node_request *r, const struct dtss_store_done *done)
 {
-	if (OP_LOG(r).steps == NULL || done->result != 0 || done->u.log.len > 0 || OP_LOG(r).chunk.offset > 0)
+	struct node_steps *steps = OP_LOG(r).steps;
+
+	if (steps == NULL || done->result != 0 || (done->u.log.len > 0 && !steps->is_probing))
 		return 0;
-	steps_look(n, r);
+	if (done->u.log.len > 0) {
+		steps_answer_empty(n, r);
+	} else if (OP_LOG(r).chunk.offset > 0) {
+		steps->is_probing = 1;
+		OP_LOG(r).chunk.offset = 0;
+		OP_LOG(r).chunk.len = 1;
+		node_log_ask(n, r, DTSS_STORE_LOG_READ, &OP_LOG(r).chunk, r->seq);
+	} else {
+		steps_look(n, r);
+	}
 	return 1;
 }

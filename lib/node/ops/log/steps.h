@@ -5,19 +5,21 @@
 #include <dtss/store.h>
 #include <dtss/task.h>
 
-/* Steps that are done, among the streams of logs: each attempt that records one begins with all that it knew. */
+/* Finds the stream that has a task's steps. Every such stream begins with all the steps that its attempt inherited. */
 struct dtss_node;
 struct node_request;
 struct node_steps;
 
-/* The steps that the next attempt of the task begins with: of the last that recorded any, in it or in a task whose place it
- * took, unless that one succeeded. */
+/*
+ * Reads OP_LOG(r).chunk from the newest stream of steps: that of one of the task's attempts, or of a task that it retries, unless
+ * that one succeeded. A LOG_READ is answered with the bytes. For a LOG_APPEND, they go to node_append_resume().
+ */
 void node_steps_task(struct dtss_node *n, struct node_request *r, const struct dtss_task_view *view, uint64_t seq);
-/* Nobody has recorded any, or who did was removed. */
+/* Returns 1 if the request is in such a search. */
+int node_steps_is_searching(const struct node_request *r);
+/* Ends the search: nobody has recorded any steps, or the task that did was removed. */
 void node_steps_none(struct dtss_node *n, struct node_request *r);
-/* 1: the lease was lost while a step was being stored, so that the next attempt may not have seen it. */
-int node_steps_too_late(const struct dtss_node *n, const struct node_request *r, const struct dtss_store_done *done);
-/* 1: there are none where it looked, and it looks on. */
+/* Takes the result of a read of the search. Returns 1 if the search goes on or has answered, and 0 if this is the stream. */
 int node_steps_go_on(struct dtss_node *n, struct node_request *r, const struct dtss_store_done *done);
 
 #endif

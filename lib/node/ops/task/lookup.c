@@ -109,6 +109,9 @@ static void node_lookup_found(struct dtss_node *n, struct dtss_time now, struct 
 	case DTSS_REQUEST_REMOVE:
 		(void)node_remove_found(n, now, r, found);
 		break;
+	case DTSS_REQUEST_LOG_APPEND:
+		node_steps_task(n, r, found->view, 0);
+		break;
 	default:
 		DTSS_ASSERT(r->answer.type == DTSS_REQUEST_LOG_READ);
 		node_log_task(n, r, found->view, 0);
@@ -144,7 +147,7 @@ static void lookup_resume(struct dtss_node *n, struct dtss_time now, struct node
 		node_found_free(n, &found);
 	} else if (done->result != DTSS_E_NOT_FOUND) {
 		node_answer(n, r, rc, 0);
-	} else if (r->answer.type == DTSS_REQUEST_LOG_READ && OP_LOG(r).steps != NULL) {
+	} else if (node_steps_is_searching(r)) {
 		node_steps_none(n, r); /* The task whose place it took has been removed. */
 	} else if (r->answer.type == DTSS_REQUEST_RETRY && OP_RETRY(r).known) {
 		lookup_refuse_removed_retry(n, r);

@@ -1,0 +1,50 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef DTSS_CORE_STREAMS_H
+#define DTSS_CORE_STREAMS_H
+
+#include <dtss/sched.h>
+
+/* Decides where the steps and the output of an attempt are stored, and which workers can read the steps. */
+struct task;
+
+/* ---- for the engine ---- */
+
+/*
+ * Keeps workers that are older than release 0.10 from getting the task, or a retry that inherits its steps. The task must have a
+ * live attempt, and the caller must add an event to the batch. DTSS_E_NOMEM: nothing has changed.
+ */
+int streams_require_release(struct dtss_sched *s, struct task *t);
+/* Applies that requirement to a task that was loaded or is a new retry, before it is queued. DTSS_E_NOMEM. */
+int streams_join(struct dtss_sched *s, struct task *t);
+/* Returns the tag of the oldest release that can run the task, or NULL if any release can. */
+const char *streams_release_tag(const struct task *t, const struct dtss_task_spec *spec);
+/* Returns the enum dtss_steps_history for the assignment of the task's live attempt. */
+uint32_t streams_history(const struct dtss_sched *s, const struct task *t);
+/* Returns 1 if the task's last attempt has snoozed or suspended, and no stream is stored under its own fencing token. */
+int streams_allow_overwrite(const struct task *t);
+/* Decides whether the attempt that was just granted continues the streams of the one before it. It may mark that one's record. */
+void streams_grant(struct dtss_sched *s, struct task *t);
+
+/* ---- for the driver ---- */
+
+struct streams_view {
+	uint64_t fence;        /* under which the attempt's steps, stdout and stderr are stored */
+	uint64_t output_at[2]; /* the offsets of its stdout and stderr in those streams, or STREAMS_UNPLACED */
+	int has_new_steps;     /* 1: streams_note_new_steps() is not needed any more. */
+	int has_resumed;       /* 1: the task has snoozed, and its attempts could continue their streams. */
+};
+
+#define STREAMS_UNPLACED UINT64_MAX /* The driver must find the stream's end, and call streams_place_output(). */
+
+/* Returns 1 and fills in the view if that attempt is live, and otherwise 0. */
+int streams_get(const struct dtss_sched *s, dtss_task_id id, uint64_t fence, struct streams_view *ret_view);
+
+/* These three concern the live attempt. An error changes nothing: DTSS_E_STATE, DTSS_E_NOMEM. */
+/* The attempt stores steps that a worker of release 0.9 cannot read. */
+int streams_note_new_steps(struct dtss_sched *s, struct dtss_time now, dtss_task_id id);
+/* The attempt continues another one, but stores other data, such as a result, under its own fencing token, so its record must stay. */
+int streams_keep_attempt(struct dtss_sched *s, struct dtss_time now, dtss_task_id id);
+/* The attempt's output starts at this offset of the stream that it continues. The index is 0 for stdout, and 1 for stderr. */
+int streams_place_output(struct dtss_sched *s, struct dtss_time now, dtss_task_id id, uint32_t index, uint32_t offset);
+
+#endif
