@@ -140,6 +140,7 @@ enum record_flow {
 	FLOW_AFTER_FAILURE = 512,
 	FLOW_GROUP_UNSUCCESSFUL = 1024, /* It was skipped, because a task of its awaited group did not succeed. */
 	FLOW_INDEX_CANCELLED = 2048,    /* Its failure is not allowed after all, because an index was cancelled. */
+	FLOW_MANY_SUSPENSIONS = 8192,   /* It has that warning. */
 	FLOW_VERDICT = 65536            /* This is multiplied by the enum flow_verdict that has ended the task. */
 };
 
@@ -157,6 +158,12 @@ enum flow_verdict {
 	VERDICT_NULL_ITEM = 11,
 	VERDICT_END = 12
 };
+
+/* Returns 1 if a suspension of this length ends only to be renewed, so that its end is no time to show. */
+static inline int record_suspension_is_open(uint64_t due_wait_ns)
+{
+	return due_wait_ns / 1000000 >= DTSS_DURATION_MS_MAX;
+}
 
 /* Returns 0 if warnings_of_task() can find no warning in these links. */
 static inline int record_may_warn(const struct record_links *links)

@@ -20,7 +20,8 @@
  *      handler                             the function that executes it (node/ops/ops.h)
  *
  * A row with a missing column does not compile, and neither does an enum dtss_request_type without a row. A body that names a
- * task has the ID as its first member, so that admission and routing can read it as u.task. See dtss_hacking(7).
+ * task has the ID as its first member, so that admission and routing can read it as u.task. The bodies of WAIT and SEND are
+ * pointers, and have functions of their own for both. See dtss_hacking(7).
  */
 /* clang-format off */
 #define REQUEST_TYPES(X) \
@@ -130,14 +131,14 @@
 	  ACCESS(EVERYONE, "for this request", TASK, ALL), NO_AUDIT, \
 	  ROUTE(cell_route_wait_check), node_op_wait_check) \
 	X(WAIT, REQUEST_WRITES | REQUEST_LINK, ENCODING(wait, wait, verdict), \
-	  ACCESS(WORKERS, "to wait in a job", ROLE, ALL), NO_AUDIT, \
-	  ROUTE(route_local), node_op_mail) \
+	  ACCESS(WRITERS, "to wait in a job", WAIT, ALL), NO_AUDIT, \
+	  ROUTE(route_wait), node_op_wait) \
 	X(SEND, REQUEST_ACTION | REQUEST_DEFERS, ENCODING(send, send, sent), \
 	  ACCESS(SUBMITTERS, "to send messages", ROLE, ALL), AUDIT("task.send", LOAD, TASK), \
-	  ROUTE(route_local), node_op_mail) \
+	  ROUTE(route_send), node_op_send) \
 	X(MAILBOX, REQUEST_QUERY, ENCODING(task, any, mailbox), \
-	  ACCESS(EVERYONE, "for this request", TASK, ALL), NO_AUDIT, \
-	  ROUTE(route_task), node_op_mail) \
+	  ACCESS(EVERYONE, "for this request", ROLE, ALL), NO_AUDIT, \
+	  ROUTE(route_task), node_op_mailbox) \
 	X(ETA, REQUEST_QUERY, ENCODING(task, any, eta), \
 	  ACCESS(READERS, "for this query", ROLE, ALL), NO_AUDIT, \
 	  ROUTE(route_task), node_op_eta) \
@@ -182,6 +183,12 @@ enum request_flag {
 
 /* Returns 1 if the type has the flag. An unknown type has none. */
 int request_is(uint32_t type, enum request_flag flag);
+
+/* Returns 1 for the requests that a running attempt needs in order to finish. Repeating one is harmless. */
+static inline int request_serves_attempt(uint32_t type)
+{
+	return type == DTSS_REQUEST_LOG_APPEND || type == DTSS_REQUEST_WAIT;
+}
 
 /* Marks a function that a macro declares. The amalgamation makes it static. */
 #ifndef DTSS_PRIVATE

@@ -89,6 +89,9 @@ static void view_fill(struct dtss_task_view *view, const struct dtss_task_record
 	view->started_ns = task->started_ns;
 	view->finished_ns = task->finished_ns;
 	view->due_ns = view_due(task, spec);
+	if (record_suspension_is_open(task->due_wait_ns) && view->attempt_count > 0 &&
+	    dtss_outcome_control(&view->attempts[view->attempt_count - 1].outcome, NULL) == DTSS_CONTROL_SUSPEND)
+		view->due_ns = 0;
 	view->spec = spec;
 }
 

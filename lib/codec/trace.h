@@ -84,13 +84,18 @@
 	X(TRACE_DISCONNECT, 49, "disconnect")                                                                          \
 	X(TRACE_NEW_STEPS, 50, "new_steps")                                                                            \
 	X(TRACE_KEEP_ATTEMPT, 51, "keep_attempt")                                                                      \
-	X(TRACE_OUTPUT_AT, 52, "output_at")
+	X(TRACE_OUTPUT_AT, 52, "output_at")                                                                            \
+	X(TRACE_WAIT, 53, "wait")                                                                                      \
+	X(TRACE_SEND, 54, "send")                                                                                      \
+	X(TRACE_RECORDED, 55, "recorded") /* a step that ends a wait */                                                \
+	X(TRACE_SATISFY, 56, "satisfy")                                                                                \
+	X(TRACE_MAIL_REMOVE, 57, "mail_remove")
 
 enum trace_kind {
 #define TRACE_KIND_ENUM(name, value, text) name = value,
 	TRACE_KIND_MAP(TRACE_KIND_ENUM)
 #undef TRACE_KIND_ENUM
-		TRACE_KINDS = 53,
+		TRACE_KINDS = 58,
 	TRACE_NEWS = TRACE_STANDSTILL /* from this one on the first release knew none */
 };
 

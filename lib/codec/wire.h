@@ -60,6 +60,7 @@ enum wire_kind {
 	WIRE_RUN = 25, /* values of lib/codec/run_record.c */
 	WIRE_WORKFLOW = 26,
 	WIRE_SKIPS = 27,   /* a value of lib/codec/skip_record.c */
+	WIRE_MAILBOX = 28, /* a value of lib/core/mail/mailbox.c */
 	WIRE_MESSAGE = 32, /* + enum dtss_message_type */
 	WIRE_ASSIGN = 40,  /* an ASSIGN that names a heartbeat: its number, then as the one without */
 	WIRE_BATCH = 48,

@@ -19,6 +19,7 @@
 #include "core/worker/description.h"
 #include "core/worker/disconnect.h"
 #include "core/flow/pending.h"
+#include "core/mail/mail.h"
 #include "core/query/find.h"
 #include "core/rules.h"
 #include "core/task/meter.h"
@@ -34,7 +35,7 @@ int value_put(struct dtss_sched *s, struct dtss_time now, const char *name, cons
  * number of such values: they are never refused with DTSS_E_FULL. */
 int value_attach(struct dtss_sched *s, const char *name, const void *data, size_t len);
 /* The value of that name; or of the first behind it, whose name ret_name then is. after NULL: from the beginning, in the order
- * in which they were first put. DTSS_E_NOT_FOUND. */
+ * in which they were first put, and without the values of mailboxes. DTSS_E_NOT_FOUND. */
 int value_get(const struct dtss_sched *s, const char *name, const void **ret_data, size_t *ret_len);
 int value_after(const struct dtss_sched *s, const char *after, const char **ret_name, const void **ret_data,
 		size_t *ret_len);
@@ -99,7 +100,8 @@ uint64_t key_stored_bytes(const struct dtss_sched *s);
 /* The same for the unfinished tasks. Each counts as its encoded specification and TASK_STORED_BYTES. */
 #define TASK_STORED_BYTES 128
 uint64_t snapshot_task_bytes(const struct dtss_sched *s);
-uint64_t snapshot_task_memory(const struct dtss_sched *s); /* Returns about how much memory those tasks take. */
+uint64_t
+snapshot_task_memory(const struct dtss_sched *s); /* Returns about how much memory they and all mailboxes take. */
 /* Returns the finished task that has the key of spec, or 0. Its state is DTSS_TASK_NEW if it finished before the engine was
  * loaded, until the driver reads the state from the store and sets it. */
 uint64_t key_outcome(const struct dtss_sched *s, const struct dtss_task_spec *spec, uint32_t *ret_state);

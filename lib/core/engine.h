@@ -509,6 +509,12 @@ static inline struct task *task_find(const struct dtss_sched *s, uint64_t id)
 	return t && !t->done ? t : NULL;
 }
 
+/* Returns the first value that does not belong to a mailbox, or NULL. No later one does. */
+static inline struct value *values_after_mail(const struct dtss_sched *s)
+{
+	return s->mail.last ? s->mail.last->next : s->value_first;
+}
+
 /* The block may be NULL. */
 static inline void sched_free(struct dtss_sched *s, void *block, size_t size)
 {

@@ -14,6 +14,7 @@
 #include "base/intern.h"
 #include "core/deps/kin.h"
 #include "core/limit/hooks.h"
+#include "core/mail/parts.h"
 #include "base/map.h"
 #include "core/task/once.h"
 #include "core/pool/pool.h"
@@ -413,7 +414,7 @@ struct worker {
 	char said[WORKER_SAID]; /* as in its shape; empty: too long for here */
 	struct prefetch prefetch;
 	struct spare spare;
-	uint8_t has_release_7; /* 1: it has that release's tag, and so can read has_alternative in an assignment */
+	uint8_t has_release_7;  /* 1: it has that release's tag, and so can read has_alternative in an assignment */
 	uint8_t has_release_10; /* likewise for history */
 	struct health health;
 	struct worker_shape shape;
@@ -515,6 +516,7 @@ struct dtss_sched {
 	struct once_begun begun;
 	struct value *value_first, *value_last;
 	size_t claims; /* values with the prefix RECORD_VALUE_CLAIM */
+	struct mail_state mail;
 	size_t group_count, group_idle, group_fresh;
 	struct group *group_oldest, *group_newest; /* of the idle ones */
 	struct group *ending;                      /* who waits for them is to be told */

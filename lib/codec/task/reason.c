@@ -10,7 +10,8 @@
 #include "codec/schedule_record.h"
 #include "codec/spec_flow.h"
 
-/* Decides the reason for a task's state or an attempt's end. The node adds only a running attempt's wait for the storage. */
+/* Decides the reason for a task's state or an attempt's end. The node adds only a running attempt's wait for the storage,
+ * and what a suspended task waits for. */
 
 uint32_t dtss_attempt_reason(const struct dtss_task_view *task, size_t index)
 {
@@ -29,6 +30,8 @@ uint32_t dtss_attempt_reason(const struct dtss_task_view *task, size_t index)
 	(void)outcome_unpack(&attempt->outcome, &o, needs_text ? text : NULL);
 	if (o.warning_count > 0 && o.circumstance == DTSS_CIRCUMSTANCE_PERMANENT && task->spec->strict)
 		return DTSS_REASON_STRICT;
+	if (outcome_control(&o, NULL) == DTSS_CONTROL_SUSPEND)
+		return DTSS_REASON_SUSPENDED;
 	if (outcome_control(&o, NULL) == DTSS_CONTROL_SNOOZE) {
 		if (spec_has_condition(task->spec) && o.delay_ms == 0)
 			return DTSS_REASON_CONDITION_PASSED;
@@ -55,6 +58,8 @@ static uint32_t reason_of_delay(const struct dtss_task_view *task)
 
 	if (last == DTSS_REASON_NONE)
 		return DTSS_REASON_WAITING_FOR_TIME;
+	if (last == DTSS_REASON_SUSPENDED)
+		return last;
 	return last >= DTSS_REASON_SNOOZED && last <= DTSS_REASON_WAITING_FOR_SERVICE ? last :
 											DTSS_REASON_WAITING_FOR_RETRY;
 }

@@ -58,6 +58,9 @@ static const struct warning_wording {
 	{ DTSS_WARNING_GROUP_FAILED, DTSS_SUBJECT_TASK,
 	  "waited for a group in which a task failed; with --strict it is then skipped, and with --allow group_failed it runs without this warning",
 	  "" },
+	{ DTSS_WARNING_MANY_SUSPENSIONS, DTSS_SUBJECT_TASK,
+	  "has been suspended 1000 times, and each run replays all of its steps; let an endless loop submit a successor and end",
+	  "" },
 
 	{ DTSS_WARNING_REPEATED_STEP, DTSS_SUBJECT_ATTEMPT,
 	  "called step \"@\" again and got the first call's result; give each call its own name", "NAME" },

@@ -34,5 +34,7 @@ uint64_t warnings_of_task(const struct dtss_task_view *task, const struct record
 		for (size_t k = 0; k < o.warning_count; k++)
 			set |= DTSS_WARNING_BIT(o.warnings[k].reason);
 	}
+	if (links->flow & FLOW_MANY_SUSPENSIONS)
+		set |= DTSS_WARNING_BIT(DTSS_WARNING_MANY_SUSPENSIONS) & ~task->spec->allow;
 	return set | warnings_of_flow(task->state, task->spec, links);
 }

@@ -204,7 +204,7 @@ int group_prepare(struct dtss_sched *s, const struct dtss_task_spec *spec, struc
 	if (g && g->closed && g->live == g->lasts && !again)
 		return sched_problem(s, DTSS_E_STATE, "group",
 				     "a new name; the group with this name has already finished", 0);
-	if (!g && name && s->values.count - s->claims >= DTSS_VALUES_MAX)
+	if (!g && name && s->values.count - s->claims - s->mail.count >= DTSS_VALUES_MAX)
 		return sched_problem(s, DTSS_E_FULL, "group", "fewer groups and schedules (the limit has been reached)",
 				     0);
 	if (!g && name) {

@@ -67,7 +67,7 @@ int group_origin(const struct dtss_sched *s, const char *name, struct group_orig
 
 int group_next(const struct dtss_sched *s, const void **at, struct dtss_group *ret)
 {
-	const struct value *v = *at ? ((const struct value *)*at)->next : s->value_first;
+	const struct value *v = *at ? ((const struct value *)*at)->next : values_after_mail(s);
 
 	while (v && !v->group)
 		v = v->next;

@@ -45,7 +45,7 @@ int groups_lead(struct dtss_sched *s)
 	int error;
 
 	DTSS_ASSERT(s->epoch == 0 && s->group_count == 0);
-	for (v = s->value_first; v; v = v->next) {
+	for (v = values_after_mail(s); v; v = v->next) {
 		if (strncmp(v->name, GROUP_KIND, GROUP_KIND_LEN) != 0)
 			continue;
 		g = value_room(s, v, GROUP_LEN_MAX) == 0 ? group_new(s, v) : NULL;
@@ -92,7 +92,7 @@ void groups_drop(struct dtss_sched *s)
 {
 	struct value *v;
 
-	for (v = s->value_first; v && s->group_count; v = v->next)
+	for (v = values_after_mail(s); v && s->group_count; v = v->next)
 		if (v->group)
 			group_free(s, v->group);
 	s->ending = NULL;

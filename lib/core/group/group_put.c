@@ -136,7 +136,7 @@ int group_put(struct dtss_sched *s, struct dtss_time now, const char *name, cons
 		return sched_problem(s, DTSS_E_INVALID, "group", "the name and the state of a group", 0);
 	if (g && g->live && g->run != GROUP_RUN_QUEUED && from.run == GROUP_RUN_QUEUED)
 		return sched_problem(s, DTSS_E_STATE, "group", "a group without unfinished tasks", 0);
-	if (!g && s->values.count - s->claims >= DTSS_VALUES_MAX)
+	if (!g && s->values.count - s->claims - s->mail.count >= DTSS_VALUES_MAX)
 		return sched_problem(s, DTSS_E_FULL, "group", "fewer groups and schedules (the limit has been reached)",
 				     0);
 	if (g && g->run == GROUP_RUN_QUEUED)

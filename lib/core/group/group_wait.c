@@ -189,7 +189,7 @@ void groups_settle(struct dtss_sched *s)
 {
 	const struct value *v;
 
-	for (v = s->value_first; v && s->group_count; v = v->next)
+	for (v = values_after_mail(s); v && s->group_count; v = v->next)
 		if (v->group)
 			group_settle(s, v->group);
 }

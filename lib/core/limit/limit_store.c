@@ -100,7 +100,7 @@ struct limit *limit_of_value(const struct dtss_sched *s, const struct value *v)
 
 int limit_override_next(const struct dtss_sched *s, const void **at, struct dtss_limit_settings *ret_settings)
 {
-	for (const struct value *v = *at ? ((const struct value *)*at)->next : s->value_first; v; v = v->next) {
+	for (const struct value *v = *at ? ((const struct value *)*at)->next : values_after_mail(s); v; v = v->next) {
 		const struct limit *l = v->name[0] == RECORD_VALUE_SHARE[0] ? limit_of_value(s, v) : NULL;
 
 		if (!l || l->type != LIMIT_KEY)
@@ -272,7 +272,7 @@ void limits_drop(struct dtss_sched *s)
 {
 	const struct limit_settings none = { 0 };
 
-	for (const struct value *v = s->value_first; v && s->limits.table.count; v = v->next) {
+	for (const struct value *v = values_after_mail(s); v && s->limits.table.count; v = v->next) {
 		struct limit *l = limit_of_value(s, v);
 
 		if (!l)

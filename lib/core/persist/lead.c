@@ -328,7 +328,7 @@ static int lead_prepare(struct dtss_sched *s, struct dtss_time now)
 	DTSS_ASSERT(s->worker_count == s->workers.count);
 	if (!lead_counted(&s->meta))
 		return DTSS_E_CORRUPT;
-	s->lead.value = s->value_first;
+	s->lead.value = values_after_mail(s);
 	s->limits.now_ns = now.mono_ns;
 	return batch_reserve(s, 1, BATCH_BYTES) != 0 ? DTSS_E_NOMEM : groups_lead(s);
 }

@@ -123,9 +123,11 @@ static int load_once(struct dtss_sched *s, const struct dtss_record_body *b)
 static int load_value(struct dtss_sched *s, const struct dtss_record_body *b)
 {
 	if (b->flags & DTSS_RECORD_DELETE) {
-		value_drop(s, b->u.value.name);
+		(mail_is_value_name(b->u.value.name) ? mail_part_unload : value_drop)(s, b->u.value.name);
 		return 0;
 	}
+	if (mail_is_value_name(b->u.value.name))
+		return mail_part_load(s, &b->u.value);
 	return b->u.value.name[0] ? value_load(s, &b->u.value) : DTSS_E_CORRUPT;
 }
 

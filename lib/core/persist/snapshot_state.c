@@ -37,7 +37,7 @@ uint64_t snapshot_task_bytes(const struct dtss_sched *s)
 
 uint64_t snapshot_task_memory(const struct dtss_sched *s)
 {
-	return s->spec_bytes + s->task_count * TASK_MEMORY_BYTES;
+	return s->spec_bytes + s->task_count * TASK_MEMORY_BYTES + s->mail.bytes;
 }
 
 uint64_t snapshot_next_task(const struct dtss_sched *s)

@@ -91,6 +91,7 @@ void values_drop(struct dtss_sched *s)
 		s->value_first = v->next;
 		value_free(s, v);
 	}
+	mail_parts_free(s);
 	DTSS_ASSERT(s->value_first == NULL);
 }
 
@@ -102,6 +103,8 @@ static int put_check(struct dtss_sched *s, const char *name, size_t len)
 		return sched_problem(s, DTSS_E_INVALID, "name", "1 to 400 bytes", 0);
 	if (strlen(name) > DTSS_VALUE_NAME_LEN_MAX)
 		return sched_problem(s, DTSS_E_TOO_BIG, "name", "1 to 400 bytes", 0);
+	if (mail_is_value_name(name))
+		return sched_problem(s, DTSS_E_INVALID, "name", "a name that is not reserved for mailboxes", 0);
 	if (len > DTSS_VALUE_BYTES_MAX)
 		return sched_problem(s, DTSS_E_TOO_BIG, "data", "at most 1048576 bytes", 0);
 	return 0;
@@ -170,7 +173,7 @@ static int put_value(struct dtss_sched *s, const struct dtss_time *now, const ch
 	if (!data && !value_is_archive(name))
 		return put_remove(s, now, v);
 	if (!v && now && !value_is_claim(name) && !value_is_archive(name) &&
-	    s->values.count - s->limits.buckets - s->claims >= DTSS_VALUES_MAX)
+	    s->values.count - s->limits.buckets - s->claims - s->mail.count >= DTSS_VALUES_MAX)
 		return sched_problem(s, DTSS_E_FULL, "name", "at most 1000000 values", 0);
 	if (!v)
 		v = made = value_new(s, name);
@@ -247,7 +250,7 @@ int value_after(const struct dtss_sched *s, const char *after, const char **ret_
 
 	if (after && !v)
 		return DTSS_E_NOT_FOUND;
-	v = after ? v->next : s->value_first;
+	v = after ? v->next : values_after_mail(s);
 	if (!v)
 		return DTSS_E_NOT_FOUND;
 	*ret_name = v->name;

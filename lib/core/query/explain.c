@@ -13,6 +13,7 @@
 #include "core/dispatch/avoid.h"
 #include "core/dispatch/prefetch.h"
 #include "core/worker/lease.h"
+#include "core/mail/mailbox.h"
 
 /* Why does it not run? One sentence. */
 
@@ -367,6 +368,10 @@ static void explain_delayed(const struct dtss_sched *s, const struct task *t, st
 	if (start_ns > now.wall_ns && wall > left)
 		left = wall;
 	e->why = DTSS_WHY_DELAYED;
+	if (suspend_was_last(t)) {
+		e->count = explain_suspension(s, now, t, out);
+		return;
+	}
 	e->count = left / NS_PER_MS;
 	if (snooze_was_last(t))
 		explain_snooze(now, t, out);

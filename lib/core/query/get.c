@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "core/engine.h"
+#include "core/mail/mailbox.h"
 
 /*
  * A view is one block that lasts until the next call:
@@ -11,7 +12,7 @@ static int64_t get_due(const struct task *t)
 	const struct tries *r = task_tries(t);
 	int64_t backoff = (int64_t)((uint64_t)r->due_since_ns + r->due_wait_ns); /* a loaded one may be any */
 
-	if (t->state != DTSS_TASK_DELAYED)
+	if (t->state != DTSS_TASK_DELAYED || (record_suspension_is_open(r->due_wait_ns) && suspend_was_last(t)))
 		return 0;
 	/* A task with attempts is past its start time, unless it was promoted. */
 	return r->due_wait_ns && (t->attempt_count || backoff > t->not_before_ns) ? backoff : t->not_before_ns;

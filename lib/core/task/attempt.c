@@ -15,6 +15,7 @@
 #include "core/dispatch/prefetch.h"
 #include "core/dispatch/spare.h"
 #include "core/task/streams.h"
+#include "core/mail/mailbox.h"
 
 int attempt_reserve(struct dtss_sched *s, struct task *t, uint32_t count)
 {
@@ -306,6 +307,23 @@ static void attempt_snoozed(struct dtss_sched *s, struct dtss_time now, struct t
 	attempt_backoff(s, now, t, wait_ns, DTSS_CAUSE_RELEASED);
 }
 
+/* A suspension counts as a snooze. If a wait is over already, the task is never delayed. */
+static void attempt_suspended(struct dtss_sched *s, struct dtss_time now, struct task *t)
+{
+	const uint64_t wait_ns = suspend_wait_ns(s, now, t);
+	struct record_links *links = &t->kin->links;
+
+	if (links->snoozes + 1 >= DTSS_SUSPENSIONS_WARN)
+		links->flow |= FLOW_MANY_SUSPENSIONS;
+	if (wait_ns > 0 || links->snoozes >= DTSS_SNOOZES_MAX) {
+		attempt_snoozed(s, now, t, wait_ns);
+		return;
+	}
+	links->snoozes++;
+	suspend_end(now, t);
+	task_move(s, now, t, DTSS_TASK_READY, DTSS_CAUSE_RELEASED);
+}
+
 /* Its agent ended it, because nobody answered, and is there to say so: the task took no worker down. */
 static int attempt_given_back(const struct task *t, const struct dtss_typed_outcome *o)
 {
@@ -350,6 +368,8 @@ static void attempt_decide(struct dtss_sched *s, struct dtss_time now, struct ta
 		task_move(s, now, t, DTSS_TASK_FAILED, DTSS_CAUSE_ATTEMPTS);
 	else if (snooze_control(s, o, &wait_ns) == DTSS_CONTROL_SNOOZE)
 		attempt_snoozed(s, now, t, wait_ns);
+	else if (snooze_control(s, o, &wait_ns) == DTSS_CONTROL_SUSPEND)
+		attempt_suspended(s, now, t);
 	else
 		attempt_free_end(s, now, t, o->cause);
 }

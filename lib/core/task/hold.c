@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "core/engine.h"
+#include "core/mail/mailbox.h"
 
 /* Hold and release: works before leasing only. Dependencies and backoffs go on meanwhile. */
 static int hold_find(struct dtss_sched *s, dtss_task_id id, struct task **ret_task)
@@ -59,6 +60,7 @@ int dtss_sched_release(struct dtss_sched *s, struct dtss_time now, dtss_task_id 
 	if (t->state != DTSS_TASK_HELD)
 		return sched_problem(s, DTSS_E_STATE, "state", "held", 0);
 	hold_remember(s, t, TASK_NEWS_RELEASED);
+	suspend_release(s, now, t);
 	if (task_blocked(t))
 		task_move(s, now, t, DTSS_TASK_BLOCKED, DTSS_CAUSE_NONE);
 	else

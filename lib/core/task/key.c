@@ -21,6 +21,7 @@ struct key_name {
 	const char *text;
 	int is_unique;
 	uint64_t name_hash;
+	const struct key *except; /* key_same_unique() skips this one. */
 };
 
 static int key_same_text(const void *item, const void *name)
@@ -51,14 +52,14 @@ static uint64_t key_hash(const struct dtss_sched *s, const char *queue, const ch
 
 struct key *key_find(const struct dtss_sched *s, const char *queue, const char *text)
 {
-	struct key_name name = { queue, text, 0, 0 };
+	struct key_name name = { queue, text, 0, 0, NULL };
 
 	return map_find(&s->keys, key_hash(s, queue, text), key_equal, &name);
 }
 
 struct key *key_find_unique(const struct dtss_sched *s, const struct key *like, const char *text)
 {
-	struct key_name name = { like->queue->name->text, text, 1, like->spec_hash };
+	struct key_name name = { like->queue->name->text, text, 1, like->spec_hash, NULL };
 
 	return map_find(&s->keys, key_hash(s, name.queue, text), key_equal, &name);
 }
@@ -106,7 +107,7 @@ static struct key *key_search(const struct dtss_sched *s, const struct dtss_task
 	if (!spec->key)
 		return NULL;
 	char text[RECORD_OWNED_KEY_LEN_MAX + 1];
-	struct key_name name = { spec->queue ? spec->queue : "default", NULL, 0, 0 };
+	struct key_name name = { spec->queue ? spec->queue : "default", NULL, 0, 0, NULL };
 
 	name.text = key_text(spec, text);
 	name.is_unique = (spec->flags & DTSS_SPEC_UNIQUE) != 0;
@@ -121,7 +122,18 @@ struct key *key_of(const struct dtss_sched *s, const struct dtss_task_spec *spec
 
 static int key_same_unique(const void *item, const void *name)
 {
-	return ((const struct key *)item)->is_unique && key_same_text(item, name);
+	return ((const struct key *)item)->is_unique && item != ((const struct key_name *)name)->except &&
+	       key_same_text(item, name);
+}
+
+struct key *key_any_unique(const struct dtss_sched *s, const struct dtss_task_spec *spec, const struct key *except)
+{
+	char text[RECORD_OWNED_KEY_LEN_MAX + 1];
+	const struct key_name name = { .queue = spec->queue ? spec->queue : "default",
+				       .text = key_text(spec, text),
+				       .except = except };
+
+	return map_find(&s->keys, key_hash(s, name.queue, name.text), key_same_unique, &name);
 }
 
 /* A task that has bypassed a stranded one may outlast it, and other cells must still find the key here. */

@@ -97,7 +97,8 @@ static int loss_may_have_started(const struct attempt *a, const struct dtss_type
 int loss_ends_task(const struct task *t, const struct dtss_typed_outcome *o)
 {
 	/* A handler that a shutdown has interrupted is reported as a snooze without a delay. */
-	const int is_own_wish = outcome_control(o, NULL) == DTSS_CONTROL_SNOOZE && o->delay_ms > 0;
+	const uint32_t control = outcome_control(o, NULL);
+	const int is_own_wish = (control == DTSS_CONTROL_SNOOZE && o->delay_ms > 0) || control == DTSS_CONTROL_SUSPEND;
 
 	return o->cause >= DTSS_CAUSE_REJECTED && !is_own_wish && !(flow_of(t) & FLOW_CONDITION) &&
 	       loss_may_have_started(&t->tries->at[t->attempt_count - 1], o) && loss_is_fatal(t);

@@ -119,7 +119,8 @@ static int report_started(struct dtss_sched *s, struct dtss_time now, struct tas
 static int report_ended(struct dtss_sched *s, struct dtss_time now, struct task *t, struct attempt *a,
 			const struct dtss_typed_outcome *o)
 {
-	const int snoozes = outcome_control(o, NULL) == DTSS_CONTROL_SNOOZE;
+	const uint32_t control = outcome_control(o, NULL);
+	const int snoozes = control == DTSS_CONTROL_SNOOZE || control == DTSS_CONTROL_SUSPEND;
 	char *detail;
 
 	DTSS_ASSERT(a == task_live(t));

@@ -10,6 +10,7 @@
 #include "core/dispatch/avoid.h"
 #include "core/dispatch/prefetch.h"
 #include "core/worker/lease.h"
+#include "core/mail/mailbox.h"
 
 const uint8_t *task_spec(const struct task *t)
 {
@@ -311,7 +312,8 @@ void task_retire(struct dtss_sched *s, struct dtss_time now, struct task *t)
 		return;
 	if (task_kin(t)->stopping_try) /* S22: a dependent that is submitted later must find it. */
 		return;
-	if (depend_awaited(t)) { /* by those that waited for its work to stop */
+	/* The next tick tells the tasks that have waited for its work to stop, and cleans up its mailbox. */
+	if (depend_awaited(t) || mail_needs_finish(s, t)) {
 		depend_enqueue(s, t);
 		return;
 	}

@@ -12,6 +12,8 @@
 
 /* key.c: returns the unique key that has this text, and the queue and the task name of like; or NULL. */
 struct key *key_find_unique(const struct dtss_sched *s, const struct key *like, const char *text);
+/* key.c: returns a unique key other than except with the queue, owner and key of spec, whatever its task's name; or NULL. */
+struct key *key_any_unique(const struct dtss_sched *s, const struct dtss_task_spec *spec, const struct key *except);
 
 /* Returns 1 if a new submission of this stored unique task, without the suffixes of its key, would find another task. */
 int unique_is_taken(const struct dtss_sched *s, const struct dtss_task_spec *spec);

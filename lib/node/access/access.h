@@ -61,6 +61,7 @@ void node_access_heartbeat(struct dtss_node *n, struct dtss_time now, struct nod
 /* A principal may describe the workers for which it may send heartbeats. Returns 1 if it has answered the request. */
 int node_access_description(struct dtss_node *n, struct node_request *r, const struct dtss_request *request);
 int node_access_append(struct dtss_node *n, struct node_request *r, const struct dtss_request *request);
+int node_access_wait(struct dtss_node *n, struct node_request *r, const struct dtss_request *request);
 
 /* --- response.c --- */
 /* Makes a variable of shared_env what others than the owner see. Only the umask, which is no secret, keeps its value. */

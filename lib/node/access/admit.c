@@ -24,6 +24,7 @@ enum admit_kind {
 	ADMIT_SUBMIT,
 	ADMIT_LOG_READ,
 	ADMIT_LOG_APPEND,
+	ADMIT_WAIT,
 	ADMIT_GROUP,
 	ADMIT_SCHEDULE,
 	ADMIT_HEARTBEAT,
@@ -204,6 +205,8 @@ static int admit_objects(struct dtss_node *n, struct dtss_time now, struct node_
 		       (checks_tasks && admit_tasks(n, r, a));
 	case ADMIT_LOG_APPEND:
 		return node_access_append(n, r, &a->request);
+	case ADMIT_WAIT:
+		return node_access_wait(n, r, &a->request);
 	case ADMIT_GROUP:
 		return admit_group(n, r, &a->request);
 	case ADMIT_SCHEDULE:

@@ -163,30 +163,59 @@ static int workers_feeds_privileged(struct dtss_node *n, const struct dtss_princ
 	       rights_are_owners(n, id.v, task.spec);
 }
 
-/* Appending to an unknown task fails with DTSS_E_FENCED, so appending to a foreign one does too. */
-int node_access_append(struct dtss_node *n, struct node_request *r, const struct dtss_request *request)
+/* A request about an unknown task fails with DTSS_E_FENCED, so one about a foreign task does too. */
+static int workers_refuse_foreign(struct dtss_node *n, struct node_request *r, dtss_task_id id, uint32_t right,
+				  uint64_t fence)
 {
-	const struct dtss_log_chunk *chunk = &request->u.log_append.chunk;
-	const int is_input = chunk->stream == DTSS_LOG_INPUT || chunk->stream == DTSS_LOG_INPUT_END;
-	const dtss_task_id id = request->u.log_append.task;
-	const struct dtss_principal *p = r->principal;
 	struct dtss_task_view task;
 	int rc;
 
-	if (!is_input && p->task.v != 0 && p->task.v == id.v && p->fence == chunk->fence)
+	if (access_manages(r->principal))
 		return 0;
-	if (is_input && p->role == DTSS_ROLE_WORKER)
-		return node_deny_role(n, r, "admin, operator or submitter to write a task's input");
-	if (!is_input && (p->task.v != 0 || (p->role != DTSS_ROLE_ADMIN && p->role != DTSS_ROLE_WORKER)))
-		return node_deny_role(n, r, "admin or worker to write an attempt's output");
-	if (access_manages(p))
-		return 0;
-	if (is_input && workers_feeds_privileged(n, p, id))
-		return rights_deny(n, r, "write the input of a task that has its owner's rights");
 	rc = dtss_sched_task_get(n->sched, id, &task);
-	if (rc == 0 && dtss_principal_may_task(p, is_input ? DTSS_RIGHT_CONTROL : DTSS_RIGHT_WORK, &task) &&
-	    (is_input || !workers_is_foreign(p, &task, chunk->fence)))
+	if (rc == 0 && dtss_principal_may_task(r->principal, right, &task) &&
+	    (right != DTSS_RIGHT_WORK || !workers_is_foreign(r->principal, &task, fence)))
 		return 0;
 	node_answer(n, r, rc == DTSS_E_NOMEM ? rc : DTSS_E_FENCED, node_engine_seq(n));
 	return 1;
+}
+
+/* Only an attempt's worker, its own token and admins act for it. roles is the end of the denial. */
+static int workers_refuse_attempt(struct dtss_node *n, struct node_request *r, dtss_task_id id, uint64_t fence,
+				  const char *roles)
+{
+	const struct dtss_principal *p = r->principal;
+
+	if (p->task.v != 0 && p->task.v == id.v && p->fence == fence)
+		return 0;
+	if (p->task.v != 0 || (p->role != DTSS_ROLE_ADMIN && p->role != DTSS_ROLE_WORKER))
+		return node_deny_role(n, r, roles);
+	return workers_refuse_foreign(n, r, id, DTSS_RIGHT_WORK, fence);
+}
+
+int node_access_append(struct dtss_node *n, struct node_request *r, const struct dtss_request *request)
+{
+	const struct dtss_log_chunk *chunk = &request->u.log_append.chunk;
+	const dtss_task_id id = request->u.log_append.task;
+
+	if (chunk->stream != DTSS_LOG_INPUT && chunk->stream != DTSS_LOG_INPUT_END)
+		return workers_refuse_attempt(n, r, id, chunk->fence, "admin or worker to write an attempt's output");
+	if (r->principal->role == DTSS_ROLE_WORKER)
+		return node_deny_role(n, r, "admin, operator or submitter to write a task's input");
+	if (!access_manages(r->principal) && workers_feeds_privileged(n, r->principal, id))
+		return rights_deny(n, r, "write the input of a task that has its owner's rights");
+	return workers_refuse_foreign(n, r, id, DTSS_RIGHT_CONTROL, 0);
+}
+
+int node_access_wait(struct dtss_node *n, struct node_request *r, const struct dtss_request *request)
+{
+	struct dtss_problem problem;
+	const int rc = request_check_wait(request, &problem);
+
+	if (rc < 0) {
+		node_answer_problem(n, r, rc, &problem);
+		return 1;
+	}
+	return workers_refuse_attempt(n, r, request->u.wait->task, request->u.wait->fence,
+				      "admin or worker to wait in a job");
 }

@@ -295,7 +295,7 @@ static struct node_request *call_part(struct dtss_node *n, struct node_request *
 	if (p != NULL) {
 		*p = (struct cell_part){ .cell = cell, .node = n, .done = done, .flags = flags };
 		part->cell.reads = request_only_reads(request) || flags & CELL_ASK_LOOKUP;
-		p->repeatable = part->cell.reads || request->type == DTSS_REQUEST_LOG_APPEND ||
+		p->repeatable = part->cell.reads || request_serves_attempt(request->type) ||
 				(request->once != NULL && request_is(request->type, REQUEST_ONCE));
 		part->cell.part = p;
 		part->sender.deliver = call_part_answered;

@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: MIT */
+#include "codec/body/body.h"
 #include "codec/forward.h"
 #include "node/cells/call.h"
 #include "node/cells/map.h"
 #include "node/cells/merge/merge.h"
-#include "node/cells/place/place.h"
+#include "node/cells/place/plan.h"
 #include "node/cells/relay.h"
+#include "node/ops/mail/mail.h"
 
 /* Decides which cells execute a request. Each function returns 1 if it has taken the request, and 0 if it runs here. */
 
@@ -27,17 +29,49 @@ static int route_to(struct dtss_node *n, struct dtss_time now, struct node_reque
 }
 
 /* An ID that no cell of the map can have gets the usual response for a task that does not exist. */
-static int route_task(struct dtss_node *n, struct dtss_time now, struct node_request *r,
-		      const struct dtss_request *request)
+static int route_id(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+		    const struct dtss_request *request, dtss_task_id id)
 {
-	const dtss_task_id id = request->u.task;
-
 	if (id.v <= DTSS_TASK_ID_MAX && cell_map(n) != NULL && cell_map_removed(cell_map(n), DTSS_TASK_CELL(id.v)) &&
 	    !cell_is_removed(n))
 		return cell_refuse(n, r, DTSS_E_NOT_FOUND, DTSS_TASK_CELL(id.v),
 				   "was removed, so its tasks are no longer available");
 	return id.v <= DTSS_TASK_ID_MAX && cell_set_has(&n->cells->members, DTSS_TASK_CELL(id.v)) &&
 	       route_to(n, now, r, request, DTSS_TASK_CELL(id.v));
+}
+
+static int route_task(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+		      const struct dtss_request *request)
+{
+	return route_id(n, now, r, request, request->u.task);
+}
+
+/* The handlers of the next two report an invalid body. */
+static int route_wait(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+		      const struct dtss_request *request)
+{
+	struct dtss_problem problem;
+
+	return request_check_wait(request, &problem) == 0 && route_id(n, now, r, request, request->u.wait->task);
+}
+
+static int route_send(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+		      const struct dtss_request *request)
+{
+	struct dtss_problem problem;
+	struct dtss_send send;
+	dtss_task_id id;
+
+	if (request_check_send(request, &problem) < 0)
+		return 0;
+	(void)size_import(&send, sizeof send, request->u.send);
+	if (send.task_key == NULL)
+		return route_id(n, now, r, request, send.task);
+	if (send.task.v != 0 || node_mail_find_key(n, r, &send, &id) != DTSS_E_NOT_FOUND)
+		return 0;
+	place_find(n, now, r,
+		   request); /* A key names one task in all cells, so at most one of them takes the message. */
+	return 1;
 }
 
 /* A client that waits for a task also polls it. Its wait should outlast a restart, as it does in the task's own cell. */
@@ -144,7 +178,7 @@ int node_route(struct dtss_node *n, struct dtss_time now, struct node_request *r
 	routed.once = r->once;
 	if (request->type == DTSS_REQUEST_CELLS)
 		return 0; /* It does its own routing. */
-	if (!cell_set_has(&n->cells->members, cell_self(n)) && request->type != DTSS_REQUEST_LOG_APPEND)
+	if (!cell_set_has(&n->cells->members, cell_self(n)) && !request_serves_attempt(request->type))
 		return cell_refuse(n, r, DTSS_E_STATE, cell_self(n),
 				   cell_is_removed(n) ? CELL_REMOVED_TEXT :
 							"is not in the cell map yet; repeat dtss cell add");

@@ -247,7 +247,7 @@ static void linked_deny(struct dtss_node *n)
 
 	for (r = n->asked.head; r != NULL; r = next) {
 		next = r->next;
-		if (r->answer.type == DTSS_REQUEST_LOG_APPEND || r->waited == NODE_WATCHED)
+		if (request_serves_attempt(r->answer.type) || r->waited == NODE_WATCHED)
 			continue;
 		linked_done(n, r);
 		linked_unreachable(n, r,

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "node/kernel/older.h"
+#include "codec/outcome.h"
 #include "codec/schedule_record.h"
 #include "codec/spec.h"
 #include "core/driver.h"
@@ -53,9 +54,22 @@ uint32_t node_older_drops(const struct node_request *r, const struct dtss_schedu
 	return release > r->sender.older_release ? release : 0;
 }
 
+/* compat 0.9: its clients know no suspended or continued attempts, and show a snooze instead. The view is the response's own copy. */
+static void older_show_snoozes(const struct dtss_task_view *task)
+{
+	for (size_t i = 0; i < task->attempt_count; i++) {
+		struct dtss_outcome *outcome = (struct dtss_outcome *)&task->attempts[i].outcome;
+		const uint32_t circumstance = outcome_circumstance(outcome->err);
+
+		if (circumstance == DTSS_CIRCUMSTANCE_SUSPENDED || circumstance == DTSS_CIRCUMSTANCE_CONTINUED)
+			(void)dtss_outcome_set_control(outcome, DTSS_CONTROL_SNOOZE, 0);
+	}
+}
+
 static void older_strip(const void *release, struct dtss_task_spec *spec, const struct dtss_task_view *task)
 {
-	(void)task;
+	if (task != NULL)
+		older_show_snoozes(task);
 	spec_strip_for_client(spec, *(const uint32_t *)release);
 }
 

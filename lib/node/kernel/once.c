@@ -39,6 +39,9 @@ static void once_known(struct node_request *r, const dtss_task_id *ids, const ui
 	case DTSS_REQUEST_CANCEL:
 		r->answer.u.cancel.stopping = flags[0];
 		break;
+	case DTSS_REQUEST_SEND:
+		r->answer.u.send = (struct dtss_send_result){ ids[0], flags[0] };
+		break;
 	case DTSS_REQUEST_RETRY:
 		r->answer.u.retry = ids[0];
 		OP_RETRY(r).known = flags[0];
@@ -98,6 +101,10 @@ void node_once_end(struct dtss_node *n, struct node_request *r)
 		return;
 	case DTSS_REQUEST_CANCEL:
 		flag = r->answer.u.cancel.stopping != 0;
+		break;
+	case DTSS_REQUEST_SEND:
+		id = r->answer.u.send.task;
+		flag = r->answer.u.send.is_repeat != 0;
 		break;
 	case DTSS_REQUEST_RETRY:
 		id = r->answer.u.retry;

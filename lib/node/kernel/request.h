@@ -107,9 +107,9 @@ union request_op {
 	} events;
 	struct {
 		struct dtss_log_chunk chunk;
-		struct node_steps *steps; /* NULL unless it searches the attempts for step results */
+		struct node_steps *steps;   /* NULL unless it searches the attempts for step results */
 		struct node_append *append; /* NULL unless it appends steps, or output to a continued stream */
-		uint64_t deadline_ns;     /* of the wait in node_guest_await() */
+		uint64_t deadline_ns;       /* of the wait in node_guest_await() */
 		uint32_t attempt;
 		int takes_large; /* 1: the client has room for a result of DTSS_RESULT_LEN_MAX bytes. */
 	} log;
@@ -118,6 +118,13 @@ union request_op {
 		uint64_t ticket;   /* The program's response quotes it. */
 		uint64_t examined; /* RELAY_AWAIT: the last event that was compared with its tasks */
 	} relay;
+	struct {
+		struct dtss_send *send; /* a copy; NULL for MAILBOX */
+		uint64_t first;         /* the task after which the mailbox is named */
+		node_resume *then;      /* continues the request when that is known */
+		uint32_t right;         /* enum dtss_right: what the principal needs on the task */
+		int shows_values;       /* 1: it may read the task's payload, and so its messages. */
+	} mail;
 	struct node_many *many;
 	struct node_queues *queues;
 	struct node_fire *fire; /* NULL unless it fires a schedule for a past time */
@@ -135,6 +142,7 @@ union request_op {
 #define OP_EVENTS(r) OP_STATE(r, events, OP_TYPE(EVENTS))
 #define OP_LOG(r) OP_STATE(r, log, OP_TYPE(LOG_APPEND) | OP_TYPE(LOG_READ))
 #define OP_RELAY(r) OP_STATE(r, relay, OP_TYPE(RELAY))
+#define OP_MAIL(r) OP_STATE(r, mail, OP_TYPE(SEND) | OP_TYPE(MAILBOX))
 #define OP_MANY(r) OP_STATE(r, many, OP_TYPE(MANY))
 #define OP_QUEUES(r) OP_STATE(r, queues, OP_TYPE(QUEUES))
 #define OP_FIRE(r) OP_STATE(r, fire, OP_TYPE(SCHEDULE))

@@ -103,6 +103,8 @@ int node_answer_links(struct dtss_node *n, const struct node_request *r, size_t 
 	if (task != NULL) {
 		links.reason = reason_of_task(task, &found);
 		links.warnings = warnings_of_task(task, &found);
+		if (links.reason == DTSS_REASON_SUSPENDED && n->sched != NULL)
+			links.reason = mail_reason(n->sched, task->id);
 		answer_progress(n, task, &links);
 	}
 	memcpy(ret_links, &links, size < sizeof links ? size : sizeof links);

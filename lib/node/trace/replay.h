@@ -41,6 +41,12 @@ int replay_spec(struct dtss_replay *r, struct wire_in *in, struct dtss_task_spec
 /* replay_verb.c. Its result. What it was given does not fit: then in has failed, or something is left of it. */
 int replay_verb(struct dtss_replay *r, uint32_t kind, struct wire_in *in, uint32_t flags);
 
+/* replay_mail.c */
+int replay_wait(struct dtss_replay *r, struct wire_in *in);
+int replay_send(struct dtss_replay *r, struct wire_in *in);
+int replay_step_recorded(struct dtss_replay *r, struct wire_in *in);
+int replay_satisfy(struct dtss_replay *r, struct wire_in *in);
+
 /* replay_retry.c */
 int replay_retry(struct dtss_replay *r, struct wire_in *in);
 int replay_again(struct dtss_replay *r, struct wire_in *in);

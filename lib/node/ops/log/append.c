@@ -4,6 +4,7 @@
 #include <dtss/durable.h>
 #include "core/driver.h"
 #include "node/kernel/cluster/gate.h"
+#include "node/ops/mail/mail.h"
 #include "node/ops/ops.h"
 
 /*
@@ -205,6 +206,8 @@ static void append_resume_steps(struct dtss_node *n, struct dtss_time now, struc
 	} else if (a->phase == APPEND_READS_STEPS && done->result == 0) {
 		append_write_copy(n, now, r, &done->u.log);
 	} else {
+		if (done->result == 0)
+			node_mail_recorded(n, now, a->task, a->chunk.fence, a->chunk.data, a->chunk.len);
 		r->answer.u.log.offset = done->u.log.offset;
 		node_answer(n, r, done->result, r->seq);
 	}

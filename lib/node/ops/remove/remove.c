@@ -4,6 +4,7 @@
 #include "node/ops/deps/array.h"
 #include "node/ops/ops.h"
 #include "node/ops/task/retention_rules.h"
+#include "node/ops/mail/mail.h"
 
 /*
  * S33: a task stays while a dependent is unfinished or can be retried, because that dependent needs its outcome and its
@@ -26,6 +27,7 @@
 struct node_removal {
 	dtss_task_id id;
 	uint32_t state;
+	uint64_t mailbox;  /* the ID of the mailbox that goes with the task; 0 if a retry has taken it over */
 	int is_loss;       /* 1: a user removes the latest try of a task, which makes its run incomplete. */
 	const char *run;   /* that the task may be in; NULL: none */
 	const char *group; /* NULL: none */
@@ -198,6 +200,8 @@ static int removal_apply(struct dtss_node *n, struct dtss_time now, struct node_
 		n->ops->prune.lost.tasks++;
 		n->ops->prune.lost.last_task = r->task.v;
 	}
+	if (rc == 0 && m->mailbox != 0)
+		node_mail_removed(n, now, m->mailbox);
 	if (rc == 0 && m->run != NULL)
 		run_note_change(n, m->run);
 	if (rc == 0 && run_is_intact(run) && r->task.v >= run->id)
@@ -290,6 +294,8 @@ static void removal_begin(struct dtss_node *n, struct dtss_time now, struct node
 		return;
 	}
 	m->is_loss = m->run != NULL && OP_REMOVE(r).expiry == NULL && found->links.successor == 0;
+	if (record_links(found->record->data, found->record->len).successor == 0) /* The retry of its array is none. */
+		m->mailbox = node_mail_first(view, &found->links);
 	removal_lineage(m, found);
 	removal_note_earlier(r, view);
 	if (OP_REMOVE(r).expiry == NULL && m->run == NULL && removal_may_lead_to_result(found))

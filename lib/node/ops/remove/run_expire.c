@@ -3,6 +3,7 @@
 #include "node/ops/flow/after_run.h"
 #include "node/ops/run/stale.h"
 #include "node/ops/task/retention_rules.h"
+#include "node/ops/mail/mail.h"
 
 /*
  * Retention of runs. Retention selects single tasks, and each one that is in a group comes here first:
@@ -107,11 +108,15 @@ static int expire_task(struct dtss_node *n, struct dtss_time now, const struct r
 		       const struct dtss_task_view *view)
 {
 	const uint64_t names[] = { view->id.v, view->retry_of.v, keep_links(view)->first };
+	int rc;
 
 	for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
 		if (node_needed_outside(n, names[i], expire_is_member, read))
 			return node_remove_expired(n, view->id, (struct node_expiry){ .reason = EXPIRY_LIMIT });
-	return node_remove_now(n, now, view->id, view->state);
+	rc = node_remove_now(n, now, view->id, view->state);
+	if (rc == 0 && (keep_links(view)->successor == 0 || view->spec->array_of != 0))
+		node_mail_removed(n, now, node_mail_first(view, keep_links(view)));
+	return rc;
 }
 
 /* The removal starts again once all dependents are known. */

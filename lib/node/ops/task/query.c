@@ -48,6 +48,21 @@ static int query_may_see(const void *principal, const struct dtss_worker_view *w
 	return dtss_principal_may_worker(principal, DTSS_RIGHT_READ, worker);
 }
 
+/* Adds the time at which the first wait of a suspended task times out. The engine has no calendar. */
+static void query_add_deadline(const struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			       struct dtss_explanation *explanation)
+{
+	const int64_t deadline_ns = mail_deadline_ns(n->sched, now, r->task);
+	const size_t cap = strlen(explanation->text) + sizeof ", at " + SLOT_TEXT_MAX;
+	char *text = deadline_ns > 0 ? keep_take(&r->keep, cap) : NULL, time[SLOT_TEXT_MAX];
+
+	if (text == NULL)
+		return;
+	slot_text(time, deadline_ns - deadline_ns % (int64_t)(1000 * NS_PER_MS));
+	(void)snprintf(text, cap, "%s, at %s", explanation->text, time);
+	explanation->text = text;
+}
+
 static void query_explain(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 			  const struct dtss_store_done *done)
 {
@@ -62,6 +77,8 @@ static void query_explain(struct dtss_node *n, struct dtss_time now, struct node
 		return;
 	}
 	(void)retry_links(n->sched, r->task, &r->links);
+	if (rc == 0)
+		query_add_deadline(n, now, r, &explanation);
 	if (rc == 0 && n->cells != NULL)
 		n->ops->cells->explain(n, r, &explanation);
 	run_explain_pause(n, &explanation);

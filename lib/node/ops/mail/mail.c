@@ -1,8 +1,0 @@
-/* SPDX-License-Identifier: MIT */
-#include "node/ops/ops.h"
-
-void node_op_mail(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct dtss_request *request)
-{
-	(void)now, (void)request;
-	node_answer_error(n, r, DTSS_E_UNSUPPORTED, "type", "a request that this scheduler supports");
-}

@@ -1,0 +1,58 @@
+/* SPDX-License-Identifier: MIT */
+#include "codec/body/body.h"
+#include "node/kernel/cluster/gate.h"
+#include "node/ops/mail/mail.h"
+#include "node/ops/ops.h"
+
+/* WAIT, and the end of a wait when its record has been stored. */
+
+void node_wait_decide(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct dtss_wait *wait,
+		      const struct mail_jobs_state *jobs)
+{
+	struct dtss_wait_result *result = keep_take(&r->keep, sizeof *result);
+	struct streams_view streams;
+	int rc = result != NULL ? 0 : DTSS_E_NOMEM;
+
+	if (rc == 0 && streams_get(n->sched, wait->task, wait->fence, &streams) && !streams.has_new_steps)
+		rc = node_engine_new_steps(n, now, wait->task); /* Older workers cannot resume the job. */
+	if (rc == 0)
+		rc = node_engine_wait(n, now, wait, jobs, result);
+	if (rc == 0 && result->value != NULL)
+		result->value = result->value_len > 0 ? keep_bytes(&r->keep, result->value, result->value_len) : "";
+	r->answer.u.wait = result;
+	node_answer_engine(n, r, rc, dtss_sched_seq(n->sched));
+}
+
+void node_op_wait(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct dtss_request *request)
+{
+	struct dtss_problem problem;
+	struct dtss_wait wait;
+	int rc = request_check_wait(request, &problem);
+
+	if (rc < 0) {
+		node_answer_problem(n, r, rc, &problem);
+		return;
+	}
+	(void)size_import(&wait, sizeof wait, request->u.wait);
+	r->task = wait.task;
+	rc = mail_wait_check(n->sched, &wait);
+	if (rc < 0)
+		node_answer_engine(n, r, rc, dtss_sched_seq(n->sched));
+	else if (wait.job_count > 0)
+		node_answer_error(n, r, DTSS_E_UNSUPPORTED, "jobs", "a sleep or a wait for a message");
+	else if (!node_gate_refuse(n, now, r, DTSS_RELEASE, "waits"))
+		node_wait_decide(n, now, r, &wait, &(struct mail_jobs_state){ 0 });
+}
+
+void node_mail_recorded(struct dtss_node *n, struct dtss_time now, dtss_task_id id, uint64_t fence, const void *records,
+			size_t len)
+{
+	struct dtss_step_record record = { .size = sizeof record };
+	const uint8_t *at = records;
+	size_t used;
+
+	if (n->sched == NULL || n->quiet || !mail_exists(n->sched, id))
+		return;
+	for (; dtss_step_record_decode(at, len, &record, &used) == 0; at += used, len -= used)
+		(void)node_engine_recorded(n, now, id, fence, &record);
+}
