@@ -10,7 +10,7 @@
  * A check that fails ends its case with longjmp(), so cases need no error handling. They take their memory from
  * conform_alloc(), and the runner closes the store or transport. No jump crosses a function of the program.
  */
-#define CONFORM_ARENA_BYTES ((size_t)8 * DTSS_LOG_CHUNK_MAX)
+#define CONFORM_ARENA_BYTES (DTSS_JOB_STEPS_BYTES_MAX + (size_t)8 * DTSS_LOG_CHUNK_MAX)
 #define CONFORM_RECORDS_MAX 4200                     /* written by one case */
 #define CONFORM_MESSAGES_MAX 64                      /* sent by one case */
 #define CONFORM_TIME_NS INT64_C(1700000000000000000) /* Task N finishes N nanoseconds before this time. */

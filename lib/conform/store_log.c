@@ -61,15 +61,15 @@ static void case_output(struct conform *c)
 	expect_streams(c, DTSS_LOG_STDOUT, DTSS_LOG_STDERR_REST);
 }
 
-/* A store may reject the largest result. One that accepts it must return all of it. */
-static void check_largest_result(struct conform *c)
+/* A store may reject a chunk of more than DTSS_LOG_CHUNK_MAX bytes. One that accepts it must return all of it in one read. */
+static void check_large_chunk(struct conform *c, uint32_t stream, size_t len)
 {
 	struct dtss_store_op op = conform_op(DTSS_STORE_LOG_APPEND);
 	int rc;
 
-	op.u.log = output(0, pattern(c, DTSS_RESULT_CHUNK_MAX, 7), DTSS_RESULT_CHUNK_MAX);
+	op.u.log = output(0, pattern(c, len, 7), len);
 	op.u.log.fence = 31;
-	op.u.log.stream = DTSS_LOG_RESULT;
+	op.u.log.stream = stream;
 	rc = conform_submit(c, &op);
 	if (rc == DTSS_E_TOO_BIG)
 		return;
@@ -82,7 +82,12 @@ static void case_results(struct conform *c)
 {
 	commit_streams(c, DTSS_LOG_RESULT, DTSS_LOG_STEPS);
 	expect_streams(c, DTSS_LOG_RESULT, DTSS_LOG_STEPS);
-	check_largest_result(c);
+	check_large_chunk(c, DTSS_LOG_RESULT, DTSS_RESULT_CHUNK_MAX);
+}
+
+static void case_steps(struct conform *c)
+{
+	check_large_chunk(c, DTSS_LOG_STEPS, DTSS_JOB_STEPS_BYTES_MAX);
 }
 
 static void case_reopen(struct conform *c)
@@ -114,6 +119,7 @@ static void case_offsets(struct conform *c)
 	conform_append(c, output(6, "x", 1), DTSS_E_OFFSET, 5);
 	conform_append(c, output(3, "lo world", 8), DTSS_OK, 11);
 	conform_append(c, output(11, "", 0), DTSS_OK, 11);
+	conform_append(c, output(0, "", 0), DTSS_OK, 11);
 	conform_expect_bytes(c, output(0, "hello world", 11));
 }
 
@@ -204,6 +210,7 @@ static void case_remove(struct conform *c)
 const struct conform_case conform_log_cases[] = {
 	{ "log/output", case_output, "Acknowledged output can be read back, separately for each attempt and stream." },
 	{ "log/results", case_results, "An acknowledged result or step is kept as long as its task." },
+	{ "log/steps", case_steps, "One append can store all the steps of a task, and one read returns them." },
 	{ "log/reopen", case_reopen,
 	  "A durable store keeps acknowledged output, results and steps when it is reopened." },
 	{ "log/wide", case_wide, "All 64 bits of a fencing token identify a stream." },

@@ -197,7 +197,7 @@ int rig_finish(struct rig *r, uint64_t fence, const struct dtss_outcome *outcome
 
 void rig_heartbeat(struct rig *r)
 {
-	static const char *const release = DTSS_TAG_RELEASE_2;
+	static const char *const releases[] = { DTSS_TAG_RELEASE_2, DTSS_TAG_RELEASE "10" };
 	struct dtss_message message;
 	struct dtss_heartbeat *hb = &message.u.heartbeat.heartbeat;
 
@@ -211,8 +211,8 @@ void rig_heartbeat(struct rig *r)
 	hb->fence_seen = r->fence_seen;
 	hb->kind = DTSS_WORKER_AGENT;
 	hb->max_tasks = r->slots;
-	hb->tags = &release;
-	hb->tag_count = r->knows != 0;
+	hb->tags = releases;
+	hb->tag_count = (size_t)r->knows;
 	hb->held = r->held;
 	hb->held_count = r->held_count;
 	message.u.heartbeat.reports = r->reports;

@@ -66,12 +66,28 @@ static void control_write(struct text *t, const struct json_field *field, const 
 		text_put_string(t, field->name, control_names[control]);
 }
 
+static int is_continued(const struct dtss_outcome *ended)
+{
+	struct dtss_typed_outcome typed = { .size = sizeof typed };
+
+	dtss_outcome_unpack(ended, &typed, NULL);
+	return typed.cause == DTSS_CAUSE_RELEASED && typed.circumstance == DTSS_CIRCUMSTANCE_CONTINUED;
+}
+
+static void continued_write(struct text *t, const struct json_field *field, const void *base)
+{
+	if (!is_continued(base))
+		return;
+	text_key(t, field->name);
+	text_truth(t, 1);
+}
+
 static void delay_write(struct text *t, const struct json_field *field, const void *base)
 {
 	uint64_t delay_ms;
 	const uint32_t control = dtss_outcome_control(base, &delay_ms);
 
-	if (control == DTSS_CONTROL_RETRY || control == DTSS_CONTROL_SNOOZE)
+	if (control == DTSS_CONTROL_RETRY || (control == DTSS_CONTROL_SNOOZE && !is_continued(base)))
 		text_put_integer(t, field->name, (int64_t)delay_ms);
 }
 
@@ -129,6 +145,10 @@ static const struct json_field outcome_fields[] = {
 	  .write = delay_write,
 	  .max = DTSS_DURATION_MS_MAX,
 	  .about = "The delay that the handler chose for a retry or snooze" },
+	{ .name = "continued",
+	  .kind = &kind_truth,
+	  .write = continued_write,
+	  .about = "The next attempt continues the steps and the output of this one, so both have the same log" },
 	{ .name = "detail",
 	  .kind = &kind_text,
 	  .write = detail_write,

@@ -84,6 +84,16 @@ static void watch_attempt(struct watch *w, unsigned attempt, int ended)
 	w->attempt_ended = ended;
 }
 
+/* The next attempt has the same log as this one, so the output goes on where it was. */
+static void watch_continue(struct watch *w)
+{
+	w->attempt++;
+	for (size_t i = 0; i < w->follow_count; i++)
+		if (w->follows[i].records)
+			w->follows[i].records->attempt = w->attempt;
+	watch_attempt(w, w->attempt, 0);
+}
+
 /* Returns 1 if the next attempt is expected to replace the output of this one. A condition is an attempt too. */
 static int may_repeat(const json_t *task)
 {
@@ -182,6 +192,8 @@ static void watch_looked(struct watch *w)
 	} else if ((final && !later) || w->plan->one_attempt) {
 		w->task = json_incref(w->call.json);
 		w->over = 1;
+	} else if (json_is_true(json_object_get(attempt, "continued"))) {
+		watch_continue(w);
 	} else {
 		w->explain_ms = !snoozed && tell_again(w->id, attempt) ? watch_ms() + EXPLAIN_MS : UINT64_MAX;
 		watch_drop_output(w, snoozed);

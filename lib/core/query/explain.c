@@ -304,6 +304,23 @@ static int explain_tag(const struct dtss_sched *s, const struct requirement *n, 
 	return 1;
 }
 
+/* Returns 1 if a worker is too old for the task's steps or waits. No worker may match the task's requirement. */
+static int explain_new_steps(const struct dtss_sched *s, const struct task *t, struct dtss_explanation *e,
+			     struct sentence *out)
+{
+	const struct worker *w = task_kin(t)->links.streams.has_new_steps ? s->first_worker : NULL;
+
+	while (w && (w->kind != DTSS_WORKER_AGENT || w->has_release_10 || w->entry.refuses & t->lane->requirement->pool.sort))
+		w = w->next;
+	if (!w)
+		return 0;
+	e->why = DTSS_WHY_NO_TAG;
+	e->subject = DTSS_TAG_RELEASE "10";
+	sentence_quoted(out, "the job has steps or waits that need a worker of release 0.10 or later, but worker ",
+			w->name->text, " is older; upgrade it");
+	return 1;
+}
+
 static void explain_waits_for_worker(const struct dtss_sched *s, const struct task *t, struct dtss_explanation *e,
 				     struct sentence *out)
 {
@@ -312,7 +329,7 @@ static void explain_waits_for_worker(const struct dtss_sched *s, const struct ta
 	if (!s->worker_count) {
 		e->why = DTSS_WHY_NO_WORKERS;
 		sentence_add(out, "no worker is registered");
-	} else if (!explain_workers(s, n, e, out) && !explain_tag(s, n, e, out)) {
+	} else if (!explain_workers(s, n, e, out) && !explain_new_steps(s, t, e, out) && !explain_tag(s, n, e, out)) {
 		e->why = DTSS_WHY_NO_TAG_SET;
 		if (!explain_queue(s, t, out) && !explain_sort(s, n, out) && !explain_container(s, n, out))
 			explain_tag_set(n, out);

@@ -160,6 +160,19 @@ START_TEST(an_assignment_has_an_alternative_with_or_without_a_token)
 }
 END_TEST
 
+START_TEST(an_assignment_has_its_history)
+{
+	uint8_t spec[CODEC_SAMPLE_BYTES];
+	struct dtss_message sample = sample_assign(spec, sizeof spec);
+	struct dtss_message *message;
+
+	sample.u.assign.history = (uint32_t)_i;
+	message = through_bytes(&sample);
+	ck_assert_uint_eq(message->u.assign.history, _i);
+	discard(message);
+}
+END_TEST
+
 START_TEST(a_stop_comes_back)
 {
 	struct dtss_message *message = through_bytes(&sample_stop);
@@ -192,6 +205,7 @@ Suite *suite_unit_codec_message(void)
 	tcase_add_test(tc, an_assignment_comes_back);
 	tcase_add_test(tc, an_assignment_names_a_heartbeat);
 	tcase_add_loop_test(tc, an_assignment_has_an_alternative_with_or_without_a_token, 0, 4);
+	tcase_add_loop_test(tc, an_assignment_has_its_history, DTSS_HISTORY_COPY, DTSS_HISTORY_CONTINUED + 1);
 	tcase_add_test(tc, a_stop_comes_back);
 	tcase_add_test(tc, free_of_nothing_is_fine);
 	suite_add_tcase(suite, tc);

@@ -276,7 +276,7 @@ START_TEST(the_run_continues_after_a_failure)
 
 	ck_assert_int_eq(dtss_store_conform(&cfg), 3); /* log/results, log/reopen and log/remove */
 	ck_assert_int_eq(counts[DTSS_CONFORM_FAILED], 3);
-	ck_assert_int_eq(counts[DTSS_CONFORM_PASSED], 34);
+	ck_assert_int_eq(counts[DTSS_CONFORM_PASSED], 35);
 	ck_assert_int_eq(cleaned, opened);
 }
 END_TEST

@@ -19,6 +19,9 @@
  *
  * Readers reach a job's outcome from its first try, so retention keeps a succeeded retry for as long as the try that it replaced.
  * A user may remove it, unless the result of an earlier try would then take its place. A run reports that loss itself.
+ *
+ * The retry of a durable job may wait for months before it records a step, and only then gets a copy of the steps that it
+ * inherits. Retention therefore keeps such a job for as long as it has a retry that has not succeeded.
  */
 #define REMOVAL_NAMES_MAX 16 /* Of an array with more retries, the first ones and the last one are checked. */
 #define OPEN_GROUP_TASKS_MAX 100000
@@ -42,6 +45,8 @@ struct node_removal {
 	uint64_t own_array; /* the try of its array that has created the task, if that is an index */
 	uint64_t earlier;   /* An earlier try that may keep the task, or 0. */
 	int reads_earlier;  /* 1: that try is being looked up. */
+	uint64_t heir;      /* A retry that may need the task's steps, or 0. */
+	int reads_heir;     /* 1: that retry is being looked up. */
 	uint64_t suspect;   /* A dependent that needed the task at the first look, which did not wait for the store. */
 };
 
@@ -215,6 +220,12 @@ static void removal_check(struct dtss_node *n, struct dtss_time now, struct node
 	struct node_removal *m = OP_REMOVE(r).removal;
 	int rc;
 
+	if (m->heir != 0) {
+		m->reads_heir = 1;
+		r->task.v = m->heir;
+		node_lookup(n, r);
+		return;
+	}
 	if (m->earlier != 0 && n->ops->needed.state == NEEDED_KNOWN) {
 		m->reads_earlier = 1;
 		r->task.v = m->earlier;
@@ -298,6 +309,8 @@ static void removal_begin(struct dtss_node *n, struct dtss_time now, struct node
 		m->mailbox = node_mail_first(view, &found->links);
 	removal_lineage(m, found);
 	removal_note_earlier(r, view);
+	if (removal_spares_chains(r) && found->links.streams.has_new_steps && view->state != DTSS_TASK_SUCCEEDED)
+		m->heir = found->links.successor;
 	if (OP_REMOVE(r).expiry == NULL && m->run == NULL && removal_may_lead_to_result(found))
 		m->earlier = view->retry_of.v;
 	if (OP_REMOVE(r).expiry != NULL && found->links.successor == 0 && group_is_final(view->spec))
@@ -446,11 +459,26 @@ static void removal_earlier(struct dtss_node *n, struct dtss_time now, struct no
 	removal_check(n, now, r);
 }
 
+static void removal_heir(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct node_found *found)
+{
+	struct node_removal *m = OP_REMOVE(r).removal;
+
+	if (found != NULL && found->view->state != DTSS_TASK_SUCCEEDED) {
+		node_remove_decline(n, r, 0);
+		return;
+	}
+	m->heir = 0;
+	m->reads_heir = 0;
+	removal_check(n, now, r);
+}
+
 int node_remove_found(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct node_found *found)
 {
 	const struct node_removal *m = r->answer.type == DTSS_REQUEST_REMOVE ? OP_REMOVE(r).removal : NULL;
 
-	if (m != NULL && m->reads_earlier)
+	if (m != NULL && m->reads_heir)
+		removal_heir(n, now, r, found);
+	else if (m != NULL && m->reads_earlier)
 		removal_earlier(n, now, r, found);
 	else if (m != NULL && m->id.v != 0)
 		(m->name != 0 ? removal_dependent : removal_array)(n, now, r, found);
