@@ -154,6 +154,11 @@ const struct command commands[] = {
 	  "Change the time limit of a waiting or running task.\n"
 	  "DURATION, such as 90m or 3d, counts from the start of each attempt. For an array, all unfinished indices change.",
 	  2, 2, .run = command_timeout, .flags = COMMAND_NEEDS_ID },
+	{ "send", "ID|REF NAME [JSON]",
+	  "Send a message to a job.\n"
+	  "The job receives it under NAME, now or whenever it asks for it. The default value is null. "
+	  "With --task-key, omit the ID.",
+	  1, 3, .run = command_send, .flags = COMMAND_NEEDS_ID, .groups = help_send_groups },
 	{ "rm", "[ID]...",
 	  "Remove finished tasks and their output.\n"
 	  "Select tasks by ID, with filters or with --all.",

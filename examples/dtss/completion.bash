@@ -8,7 +8,7 @@ _dtss_options() {
 	dtss help ${1:---all} 2>/dev/null | sed -n 's/^  \(-[a-z], \)\{0,1\}\(--[a-z-]*\).*/\2/p'
 }
 
-_dtss_commands='run submit ls errors show logs result artifacts step progress wait why eta events top cancel retry mark hold release promote priority timeout rm workers drain cordon uncordon queue limit stats what-if cluster cell token usage audit states runs rerun graph rehearse workflow group cron schedule apply signal outbox ui up down store'
+_dtss_commands='run submit ls errors show logs result artifacts step progress wait why eta events top cancel retry mark hold release promote priority timeout send rm workers drain cordon uncordon queue limit stats what-if cluster cell token usage audit states runs rerun graph rehearse workflow group cron schedule apply signal outbox ui up down store'
 # The second words of commands that have two.
 _dtss_seconds() {
 	case $1 in
@@ -45,6 +45,7 @@ _dtss_operands() {
 	promote) dtss ls --state delayed --limit 200 --columns id 2>/dev/null ;;
 	priority) dtss ls --state blocked,held,delayed,ready --limit 200 --columns id 2>/dev/null ;;
 	timeout) [[ $3 == [0-9]* ]] || _dtss_operands cancel ;;
+	send) [[ $3 == send ]] && _dtss_operands cancel ;;
 	artifacts) dtss ls --limit 200 --columns id 2>/dev/null; dtss runs 2>/dev/null | cut -f1 ;;
 	store\ gc) ;;
 	mark) [[ $3 == [0-9]* ]] && echo succeeded || dtss ls --limit 200 --columns id 2>/dev/null ;;

@@ -52,7 +52,7 @@ static const struct {
 } topics[] = {
 	{ "Run", "run submit wait step progress outbox" },
 	{ "Inspect", "ls errors show logs result artifacts why eta events top ui states" },
-	{ "Control", "cancel retry mark hold release promote priority timeout rm" },
+	{ "Control", "cancel retry mark hold release promote priority timeout send rm" },
 	{ "Limits", "queue limit" },
 	{ "Schedules", "schedule apply cron signal" },
 	{ "Workflows", "runs rerun graph rehearse group workflow" },
@@ -181,6 +181,14 @@ static const struct option_group local_groups[] = {
 	{ "Options",
 	  "defaults file set env check keep dot number tz from dst-gap dst-fold store-schema host port start yes force" },
 	{ "Connection (not used by this command)", CONNECTION },
+	{ NULL, NULL },
+};
+
+const struct option_group help_send_groups[] = {
+	{ "Recipient", "task-key queue" },
+	{ "Message", "file key detach" },
+	{ "Output", "json" },
+	{ "Connection", CONNECTION },
 	{ NULL, NULL },
 };
 

@@ -11,7 +11,8 @@ const char *help_overview(char *text, size_t cap);
 /* Prints the commands that start with a word such as "schedule". */
 void help_subcommands(const char *first);
 /* The headings of the options, for struct command. */
-extern const struct option_group help_task_groups[], help_event_groups[], help_store_groups[], help_rerun_groups[];
+extern const struct option_group help_task_groups[], help_event_groups[], help_store_groups[], help_rerun_groups[],
+	help_send_groups[];
 /* These return tables for struct options. A NULL command stands for dtss itself. */
 const struct option_group *help_groups_for(const struct command *command);
 const struct option_example *help_examples_for(const struct command *command);

@@ -70,7 +70,7 @@ static int parse_command(struct cli *cli, int argc, char **argv)
 	const struct options o = {
 		.program = cli->program,
 		.operands = command->operands,
-		.negative_operands = command->run == command_priority,
+		.negative_operands = command->run == command_priority || command->run == command_send,
 		.summary = command->summary,
 		.defs = defs,
 		.count = command_options(command, defs),

@@ -329,6 +329,15 @@ static const struct option_def options[] = {
 	  .commands = "schedule.backfill schedule.import rerun apply" },
 	{ "key", "KEY", "idempotency key: a signal sent again with the same KEY is ignored", .set = signal_set_key,
 	  .commands = "signal" },
+	{ "task-key", "KEY", "send to the job with this idempotency key, instead of an ID", TEXT(send.task_key),
+	  .commands = "send" },
+	{ "queue", "QUEUE", "the queue of the job with that key (default: default)", TEXT(send.queue),
+	  .commands = "send" },
+	{ "file", "FILE", "read the JSON value from FILE; use - for stdin (-f)", TEXT(file), .commands = "send" },
+	{ "key", "KEY", "idempotency key: the job gets only one message with this KEY", .set = signal_set_key,
+	  .commands = "send" },
+	{ "detach", NULL, "inside a task: send even if that task was cancelled or has timed out", FLAG(detach),
+	  .commands = "send" },
 	{ "tz", "ZONE", "time zone of the jobs that have no CRON_TZ (default: local)", TEXT(cron.zone),
 	  .commands = "schedule.import" },
 	{ "read-only", NULL,
@@ -431,7 +440,7 @@ static const struct option_def options[] = {
 		  "submit ls errors show wait why cancel retry hold release promote rm workers workers.forget drain cordon uncordon stats cluster.status schedule.add schedule.edit schedule.ls "
 		  "schedule.show schedule.pause schedule.resume schedule.fire schedule.rm signal group.ls group.close token.create token.ls token.rotate token.revoke audit "
 		  "queue.ls queue.pause queue.resume queue.set limit.ls limit.set eta what-if cell.add cell.ls cell.rm "
-		  "runs rerun mark priority timeout schedule.backfill store.gc usage" },
+		  "runs rerun mark priority timeout send schedule.backfill store.gc usage" },
 	{ "url", "URL",
 	  "connect to the scheduler at URL, or to the leader among URL,URL,... (default: $DTSS_URL, then your own "
 	  "scheduler from 'dtss up' or 'dtss cluster init', then http://127.0.0.1:8080)",

@@ -72,7 +72,7 @@ struct cli {
 	struct columns sort;
 	const char *file;
 	const char *lines;      /* likewise, of commands for a shell */
-	const char *key;        /* of signal */
+	const char *key;        /* of signal and send */
 	const char *only_cell;  /* the only cell to ask; NULL: all */
 	const char *check;      /* of rehearse */
 	const char *to;         /* the directory for artifacts; NULL: list them */
@@ -147,6 +147,9 @@ struct cli {
 	struct {
 		const char *args, *steps; /* The other changes are in task and set. */
 	} retry;
+	struct {
+		const char *task_key, *queue; /* of the recipient */
+	} send;
 	struct task_set *waited; /* of submit --wait: what was submitted; or NULL */
 	/* operands */
 	char **operands;
@@ -264,6 +267,7 @@ int command_runs(struct cli *cli);
 int command_rerun(struct cli *cli);
 int command_mark(struct cli *cli);
 int command_priority(struct cli *cli);
+int command_send(struct cli *cli);
 int command_timeout(struct cli *cli);
 int command_graph(struct cli *cli);
 int graph_is_file(const char *operand);

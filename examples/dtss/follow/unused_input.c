@@ -73,9 +73,14 @@ static const char *advice(const json_t *task)
 						"use dtss run to forward it, or redirect inside the command";
 }
 
+int unused_input_exists(const struct cli *cli)
+{
+	return has_unused_data(cli, UNUSED_INPUT_WAIT_MS);
+}
+
 int unused_input_refuse(const struct cli *cli)
 {
-	had_data = has_unused_data(cli, UNUSED_INPUT_WAIT_MS);
+	had_data = unused_input_exists(cli);
 	if (!had_data)
 		return 0;
 	return refuse_request(cli->task, DTSS_WARNING_IGNORED_INPUT,

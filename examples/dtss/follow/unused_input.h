@@ -10,6 +10,8 @@
 int input_is_present(void);
 /* Returns 1 if the input probably belongs to a surrounding script or loop: a partly read file, or the parent's own pipe. */
 int input_belongs_to_caller(const struct cli *cli);
+/* Returns 1 if standard input has data that is meant for this command. It waits as the next function does. */
+int unused_input_exists(const struct cli *cli);
 /*
  * For a command that does not forward standard input, before it submits the task. It waits up to UNUSED_INPUT_WAIT_MS for the
  * writer of a pipe. Returns as refuse_request() does.

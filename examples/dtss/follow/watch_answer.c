@@ -167,7 +167,8 @@ static void watch_looked(struct watch *w)
 	const json_t *attempt = json_array_get(attempts, w->attempt - 1);
 	int later = json_array_size(attempts) > w->attempt, final = task_is_final(task);
 	int ended = later || strcmp(task_text(attempt, "state"), "ended") == 0;
-	const int snoozed = strcmp(task_text(attempt, "control"), "snooze") == 0;
+	const char *control = task_text(attempt, "control");
+	const int snoozed = strcmp(control, "snooze") == 0 || strcmp(control, "suspend") == 0;
 
 	w->apart_ms = 0;
 	if (!watch_all_ended(w)) {    /* who has cancelled it does not wait for all that it had written */

@@ -228,10 +228,24 @@ void columns_memory_text(json_int_t bytes, char *buf, size_t cap)
 		snprintf(buf, cap, mib < 1024 ? "%.1fM" : "%.2fG", mib < 1024 ? mib : mib / 1024);
 }
 
+/* A suspended job may also wake up before its time, such as "message or Thu 23:10". */
+static void show_due(const json_t *task, int people, char *buf, size_t cap)
+{
+	static const struct column due = { .member = "due_at" };
+	const uint32_t reason = task_reason(task);
+	char when[64];
+
+	show_time(&due, task, people, when, sizeof when);
+	if (reason == DTSS_REASON_AWAITING_MESSAGE || reason == DTSS_REASON_AWAITING_JOBS)
+		snprintf(buf, cap, "%s%s%s", reason == DTSS_REASON_AWAITING_JOBS ? "jobs" : "message",
+			 when[0] ? " or " : "", when);
+	else
+		snprintf(buf, cap, "%s", when);
+}
+
 /* What must happen before it starts. */
 static void show_waits(const struct column *column, const json_t *task, int people, char *buf, size_t cap)
 {
-	static const struct column due = { .member = "due_at" };
 	const char *schedule = task_text(task, "after_run");
 	const char *state = task_text(task, "state");
 
@@ -247,7 +261,7 @@ static void show_waits(const struct column *column, const json_t *task, int peop
 	else if (strcmp(state, "held") == 0)
 		snprintf(buf, cap, "release");
 	else if (strcmp(state, "delayed") == 0)
-		show_time(&due, task, people, buf, cap);
+		show_due(task, people, buf, cap);
 	else if (strcmp(state, "ready") == 0)
 		snprintf(buf, cap, "%s", ready_waits_for(task));
 	if (strcmp(state, "blocked") == 0 && schedule[0])

@@ -13,6 +13,7 @@
 #include "dtss/output/span.h"
 #include "dtss/output/table.h"
 #include "dtss/tasks/columns.h"
+#include "dtss/tasks/history.h"
 #include "dtss/tasks/warnings.h"
 #include "dtss/tasks/why.h"
 #include "dtss/view/flow.h"
@@ -418,10 +419,12 @@ static void print_heading(json_t *task)
 	shorten_list(task, "after_when");
 }
 
-static void print_task(const struct cli *cli, json_t *task)
+/* Returns 0, or -1 after printing an error. */
+static int print_task(const struct cli *cli, json_t *task)
 {
 	const uint32_t reason = task_reason(task);
 	const int is_exception = reason == DTSS_REASON_EXIT && task_exception(task)[0];
+	int rc;
 
 	if (cli->terminal) {
 		label_lost_count(task);
@@ -437,7 +440,9 @@ static void print_task(const struct cli *cli, json_t *task)
 	print_download(task);
 	print_digests(json_object_get(task, "attempts"));
 	print_usage(json_object_get(task, "attempts"));
+	rc = history_print(cli, task);
 	print_attempts(cli, json_object_get(task, "attempts"));
+	return rc;
 }
 
 /* A pipe gets the payload unchanged. Returns 0, or -1 after printing an error. */
@@ -469,7 +474,7 @@ static int show_each(struct cli *cli)
 	for (int i = 0; i < cli->operand_count; i++) {
 		json_int_t id = operand_id(cli, cli->operands[i]);
 
-		prefetch_operands(cli, i, cli->args ? "/args" : "", NULL);
+		prefetch_operands(cli, i, cli->args ? "/args" : "", cli->args || cli->json ? NULL : history_prefetch);
 		if (id != 0 && cli->args) {
 			status = print_args(cli, &call, id) == 0 ? status : CLI_FAILED;
 		} else if (id == 0 || call_ask_task(cli, &call, id) != 0) {
@@ -478,7 +483,7 @@ static int show_each(struct cli *cli)
 			print_json(call.json);
 		} else {
 			fputs(i ? "\n" : "", stdout);
-			print_task(cli, call.json);
+			status = print_task(cli, call.json) == 0 ? status : CLI_FAILED;
 		}
 	}
 	call_fini(&call);

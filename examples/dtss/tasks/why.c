@@ -122,7 +122,7 @@ static json_t *print_attempt(const struct cli *cli, const json_t *answer, const 
 			print_note("; ", remark);
 		else if (task_is_sensing(call.json) && task_words(call.json)[0])
 			print_words(cli, &call);
-		else if (state == DTSS_TASK_DELAYED)
+		else if (state == DTSS_TASK_DELAYED && !task_is_suspended(task))
 			print_note("; last error: ",
 				   cli->terminal ? task_text(task, "error_message") : task_exception(task));
 	}
@@ -161,7 +161,9 @@ static void print_links(const struct cli *cli, const json_t *answer)
 
 void why_suggest_promote(const json_t *task)
 {
-	if (task && strcmp(task_text(task, "state"), "delayed") == 0)
+	if (task && task_reason(task) == DTSS_REASON_AWAITING_MESSAGE)
+		say("to send the message, run dtss send %lld NAME JSON", (long long)task_number(task, "id"));
+	else if (task && strcmp(task_text(task, "state"), "delayed") == 0 && !task_is_suspended(task))
 		say("to end its delay or backoff, run dtss promote %lld", (long long)task_number(task, "id"));
 }
 

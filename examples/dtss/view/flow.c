@@ -79,6 +79,14 @@ int task_is_sensing(const json_t *task)
 	return task_reason(task) == DTSS_REASON_NOT_YET;
 }
 
+int task_is_suspended(const json_t *task)
+{
+	const uint32_t reason = task_reason(task);
+
+	return reason == DTSS_REASON_SUSPENDED || reason == DTSS_REASON_SLEEPING ||
+	       reason == DTSS_REASON_AWAITING_MESSAGE || reason == DTSS_REASON_AWAITING_JOBS;
+}
+
 const char *task_state_text(const json_t *task)
 {
 	if (task_is_allowed_failure(task))

@@ -22,6 +22,8 @@ int task_gave_up(const json_t *task);
 int task_has_bad_items(const json_t *task);
 /* Returns 1 for a sensor between two checks. */
 int task_is_sensing(const json_t *task);
+/* Returns 1 for a durable job that sleeps, or waits for a message or for other jobs. */
+int task_is_suspended(const json_t *task);
 /* Returns the state as people see it, such as "left out" or "failed (allowed)". */
 const char *task_state_text(const json_t *task);
 /* Returns the item of an index, or "". */

@@ -38,6 +38,10 @@ static const char *short_name(uint32_t reason)
 	case DTSS_REASON_MAX_FAILED:
 	case DTSS_REASON_WAITING_FOR_STORAGE:
 	case DTSS_REASON_WAITING_FOR_SERVICE:
+	case DTSS_REASON_SUSPENDED:
+	case DTSS_REASON_SLEEPING:
+	case DTSS_REASON_AWAITING_MESSAGE:
+	case DTSS_REASON_AWAITING_JOBS:
 		return dtss_reason_text(reason);
 	default:
 		return reason < sizeof names / sizeof names[0] ? names[reason] : NULL;
@@ -73,6 +77,8 @@ void task_end(const json_t *object, char *buf, size_t cap)
 
 	if (!name && strcmp(cause, "released") == 0 && last_attempt(object))
 		name = short_name(task_reason(last_attempt(object)));
+	if (json_is_true(json_object_get(object, "continued"))) /* It may have been a snooze or a suspension. */
+		name = "continued";
 	if (name)
 		snprintf(buf, cap, "%s", name);
 	else if (strcmp(cause, "exit") == 0 && code >= 0)

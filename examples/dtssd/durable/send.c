@@ -80,10 +80,11 @@ static int sending_read(struct sending *s, const struct exchange *x)
 	return rc;
 }
 
-/* Names the recipient as the request does. */
-static void describe_recipient(const struct exchange *x, char *text, size_t cap)
+/* Names the recipient as the request does. Returns 1 if the request names it by its key. */
+static int describe_recipient(const struct exchange *x, char *text, size_t cap)
 {
 	struct sending s = { 0 };
+	int is_by_key;
 
 	if (x->route->handle == api_task_send)
 		snprintf(text, cap, "task %.20s", x->segment);
@@ -94,19 +95,22 @@ static void describe_recipient(const struct exchange *x, char *text, size_t cap)
 	else
 		snprintf(text, cap, "task with key \"%.100s\" in queue %.100s", s.send.task_key,
 			 s.send.queue ? s.send.queue : "default");
+	is_by_key = s.send.task_key != NULL;
 	sending_fini(&s);
+	return is_by_key;
 }
 
 static void send_answered(struct exchange *x, const struct dtss_answer *answer)
 {
 	char recipient[PROBLEM_SENTENCE_MAX / 2];
 	struct problem p = { 0 };
+	int is_by_key;
 
 	if (answer->result == 0) {
 		reply_object(x, MHD_HTTP_OK, &api_message_sent, &answer->u.send);
 		return;
 	}
-	describe_recipient(x, recipient, sizeof recipient);
+	is_by_key = describe_recipient(x, recipient, sizeof recipient);
 	problem_of_answer(&p, x->server, answer, -1);
 	if (p.reason == DTSS_REASON_TASK_FINISHED)
 		reply_because(x, p.code, p.reason, "%s has already finished, so it cannot receive messages", recipient);
@@ -115,6 +119,8 @@ static void send_answered(struct exchange *x, const struct dtss_answer *answer)
 			x, p.code, p.reason,
 			"%s has reached the limit of 1 MiB of unread messages; send again when it has received some",
 			recipient);
+	else if (p.code == DTSS_E_NOT_FOUND && is_by_key && x->principal)
+		reply_error(x, p.code, "you have no %s; send to the task of another owner by its ID", recipient);
 	else
 		reply_refusal(x, answer, recipient);
 }

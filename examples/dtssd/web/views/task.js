@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // The page of one task. It leads with the reason for the task's state.
-import { ApiError, optional, request } from "../core/api.js";
+import { ApiError, request } from "../core/api.js";
 import { h } from "../core/dom.js";
 import { ago, dated, setZone } from "../core/format.js";
 import { href, taskName } from "../core/links.js";
@@ -17,18 +17,19 @@ import {
   detailsCard,
   indicesCard,
   resultCard,
-  stepsCard,
   timelineCard,
 } from "./task_details.js";
 import { editButton } from "./task_edit.js";
 import { estimator, progressCard } from "./task_eta.js";
 import { flowCard, sourceOf } from "./task_flow.js";
+import { historyCards, loadHistory, sendButton } from "./task_history.js";
 import { lastAttempt, slotOf } from "./task_model.js";
 import { outputCard } from "./task_output.js";
 import { diagnoser, whyPanel } from "./task_why.js";
 import { downstreamButton } from "./workflow_rerun.js";
 
 /** @typedef {import("./task_model.js").Task} Task */
+/** @typedef {import("./task_history.js").History} History */
 /** @typedef {import("../core/page.js").Page} Page */
 
 const RELATED_SHOWN = 20;
@@ -41,8 +42,8 @@ function primaryOperation(task) {
   return FAILURES.includes(task.state) ? "retry" : "";
 }
 
-/** @param {Page} page @param {Task} task @param {boolean} inRun */
-function header(page, task, inRun) {
+/** @param {Page} page @param {Task} task @param {boolean} inRun @param {History} history */
+function header(page, task, inRun, history) {
   const { group } = task.labels || {};
   const primary = primaryOperation(task);
   return pageHeader(h("bdi", null, taskName(task)), {
@@ -57,6 +58,7 @@ function header(page, task, inRun) {
     ],
     // A retry of a skipped task would be skipped again. The explanation offers to retry the dependency instead.
     actions: Object.keys(OPERATIONS).map((name) => [
+      name === "hold" && sendButton(task, history),
       !(name === "retry" && task.culprit) &&
         taskButton(name, task, page.signal, { kind: name === primary ? "primary" : "" }),
       name === "retry" && [
@@ -70,7 +72,7 @@ function header(page, task, inRun) {
 }
 
 /**
- * Loads the steps and the result.
+ * Loads the history and the result.
  * @param {Page} page @param {Task} task
  */
 async function loadProducts(page, task) {
@@ -79,11 +81,11 @@ async function loadProducts(page, task) {
       (error) =>
         error instanceof ApiError && error.status >= 400 && error.status < 500 ? null : Promise.reject(error),
     );
-  const [steps, result] = await Promise.all([
-    lastAttempt(task) && optional(page.get(`/tasks/${task.id}/steps`)),
+  const [history, result] = await Promise.all([
+    loadHistory(page, task),
     task.state === "succeeded" && !task.indices && !sourceOf(task) ? readResult() : null,
   ]);
-  return { steps: steps ? steps.steps : [], result, final: isFinished(task.state) && !task.stopping };
+  return { history, result, final: isFinished(task.state) && !task.stopping };
 }
 
 /**
@@ -150,8 +152,8 @@ export default function taskPage(page) {
   const view = page.live({
     idleMs: IDLE_MS,
     load,
-    render: ({ task, diagnosis, dependencies, dependents, steps, result, artifacts }) => [
-      header(page, task, origin.inRun),
+    render: ({ task, diagnosis, dependencies, dependents, history, result, artifacts }) => [
+      header(page, task, origin.inRun, history),
       notices(task),
       h(
         "div.task-layout",
@@ -174,7 +176,7 @@ export default function taskPage(page) {
           null,
           estimate.card(task),
           timelineCard(page, task),
-          stepsCard(steps),
+          historyCards(history),
           dependenciesCard(task, dependencies.tasks),
           dependentsCard(task, dependents),
           detailsCard(task),

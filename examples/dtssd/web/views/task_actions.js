@@ -9,6 +9,7 @@ import { href, taskName } from "../core/links.js";
 import { can } from "../core/session.js";
 import { ACTIVE, STATES, WAITING, isFinished, isLeftOut } from "../core/states.js";
 import { button, field } from "../core/widgets.js";
+import { isSuspended } from "./task_model.js";
 
 /** @typedef {import("./task_model.js").Task} Task */
 /** @typedef {import("../core/api.js").Query} Query */
@@ -76,6 +77,7 @@ export function allows(name, task) {
   return (
     can("submit") &&
     (runningArray || OPERATIONS[name].states.includes(task.state)) &&
+    !(name === "promote" && isSuspended(task)) &&
     !(name === "retry" && (task.retried_by || isLeftOut(task)))
   );
 }

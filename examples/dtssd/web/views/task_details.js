@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The cards of the task page that describe the task: attempts, specification, related tasks, steps and result.
+// The cards of the task page that describe the task: attempts, specification, related tasks and result.
 import { downloadUrl } from "../core/api.js";
 import { cellOf } from "../core/cells.js";
 import { copyable } from "../core/dialog.js";
@@ -10,14 +10,13 @@ import { commandText, href, taskLink } from "../core/links.js";
 import { FAILURES, TONES, capitalize, look, outcome, stateBadge } from "../core/states.js";
 import { card, facts } from "../core/widgets.js";
 import { sourceOf } from "./task_flow.js";
-import { exceptionOf, hasFailed, hasRaised, lastAttempt, originOf, splitDetail } from "./task_model.js";
+import { exceptionOf, hasFailed, hasRaised, isSuspended, lastAttempt, originOf, splitDetail } from "./task_model.js";
 
 /** @typedef {import("./task_model.js").Task} Task */
 /** @typedef {import("./task_model.js").Attempt} Attempt */
 /** @typedef {import("../core/dom.js").Child} Child */
 
 const ATTEMPTS_SHOWN = 20;
-const STEPS_SHOWN = 200;
 
 /** @type {Record<string, string>} */
 const PULLS = { missing: "If missing", always: "Always", never: "Never" };
@@ -35,13 +34,14 @@ const CONDITIONS = {
 };
 
 /**
+ * An item of a timeline, with the icon of a state.
  * @param {string} key
  * @param {string} state
  * @param {Child} title
  * @param {string | undefined} time
  * @param {...Child} details
  */
-function moment(key, state, title, time, ...details) {
+export function moment(key, state, title, time, ...details) {
   return h(
     "li",
     { key },
@@ -59,7 +59,7 @@ const CHECK_REASONS = ["left_out", "condition_passed", "not_yet"];
  */
 function attemptState(attempt) {
   if (attempt.state !== "ended") return "running";
-  if (attempt.control === "snooze") return "delayed";
+  if (attempt.control === "snooze" || attempt.control === "suspend") return "delayed";
   if (attempt.cause === "released" && !attempt.started_at) return "info";
   if (hasFailed(attempt)) return "failed";
   return attempt.cause === "cancel" ? "cancelled" : "succeeded";
@@ -73,14 +73,17 @@ function usageText({ peak_memory: memory, cpu_ms: cpu }) {
 }
 
 /** @param {Attempt} attempt */
-function controlText({ control, delay_ms: delay = 0 }) {
+function controlText({ control, continued, delay_ms: delay = 0 }) {
+  if (continued) return "The next attempt has the same steps and output, and stands for the latest run.";
   if (control === "fatal") return "The handler ruled out further attempts.";
+  if (control === "suspend") return "The job gave up its slot while it waits.";
   return control && `The handler asked to run again after ${duration(delay)}.`;
 }
 
 /** @param {Task} task @param {Attempt} attempt */
 function attemptStatus(task, attempt) {
   if (hasRaised(task, attempt)) return "Failed";
+  if (attempt.continued) return "Continued";
   return attempt.state === "ended" ? outcome(attempt) : capitalize(attempt.state);
 }
 
@@ -148,7 +151,9 @@ export function timelineCard(page, task) {
         (attempt, i) =>
           i >= hidden && attemptMoment(page, task, attempt, (i > 0 && attempts[i - 1].ended_at) || task.created_at),
       ),
-      task.due_at && task.state === "delayed" && moment("due", "delayed", "Due to start", task.due_at),
+      task.due_at &&
+        task.state === "delayed" &&
+        moment("due", "delayed", isSuspended(task) ? "Due to resume" : "Due to start", task.due_at),
       task.finished_at && moment("finished", look(task).icon, look(task).text, task.finished_at),
     ),
   );
@@ -378,28 +383,6 @@ export function indicesCard(task) {
         ),
       ),
     ),
-  );
-}
-
-/** @param {{name: string}[]} steps */
-export function stepsCard(steps) {
-  return (
-    steps.length > 0 &&
-    card(
-      "Steps",
-      null,
-      h(
-        "ol.timeline",
-        null,
-        steps.slice(-STEPS_SHOWN).map((step, i) => moment(`step ${i}`, "succeeded", step.name, undefined)),
-      ),
-      h(
-        "p.hint.more",
-        null,
-        steps.length > STEPS_SHOWN && `These are the last ${STEPS_SHOWN} of ${number(steps.length)}. `,
-        "A later attempt does not repeat a completed step.",
-      ),
-    )
   );
 }
 

@@ -7,7 +7,7 @@ import { FAILURES } from "../core/states.js";
  * @typedef {{attempt: number, state: string, worker?: string, cause?: string, exit_code?: number, signal?: number,
  *   detail?: string, image_digest?: string, granted_at: string, started_at?: string, ended_at?: string,
  *   control?: string, delay_ms?: number, peak_memory?: number, cpu_ms?: number, reason?: string,
- *   reason_text?: string, last_line?: string, remark?: string}} Attempt
+ *   continued?: boolean, reason_text?: string, last_line?: string, remark?: string}} Attempt
  * @typedef {{done?: number, total?: number, message?: string}} Progress
  * @typedef {{count: number, begun: number, succeeded: number, failed: number, cancelled: number,
  *   skipped: number}} Indices
@@ -79,7 +79,16 @@ export function detailText(attempt) {
 
 /** @param {Attempt} attempt */
 export function hasFailed({ state, cause, exit_code: status, control }) {
-  return state === "ended" && cause !== "cancel" && control !== "snooze" && !(cause === "exit" && !status);
+  const runsAgain = control === "snooze" || control === "suspend";
+  return state === "ended" && cause !== "cancel" && !runsAgain && !(cause === "exit" && !status);
+}
+
+/**
+ * Whether a durable job sleeps, or waits for a message or for other jobs.
+ * @param {Task} task
+ */
+export function isSuspended({ reason = "" }) {
+  return ["suspended", "sleeping", "awaiting_message", "awaiting_jobs"].includes(reason);
 }
 
 /**

@@ -15,7 +15,9 @@ import { taskButton } from "./task_actions.js";
 import { Painter, coloursReady } from "./task_ansi.js";
 import { failedIndicesText, loadFailedIndices } from "./task_indices.js";
 import { fromLineStart, readTail } from "./task_log.js";
-import { detailText, endOf, exceptionOf, hasFailed, lastAttempt, progress, splitDetail } from "./task_model.js";
+import {
+  detailText, endOf, exceptionOf, hasFailed, isSuspended, lastAttempt, progress, splitDetail,
+} from "./task_model.js";
 
 /** @typedef {import("./task_model.js").Task} Task */
 /** @typedef {import("../core/page.js").Page} Page */
@@ -120,7 +122,7 @@ function headline({ task, explanation }) {
       ? "Cancelled; its process is still stopping"
       : `Cancelled ${last ? "after" : "before"} it started`;
   if (task.reason === "timeout" && task.timeout_ms) return `${outcome(task)} after ${duration(task.timeout_ms)}`;
-  if (task.state === "delayed" && task.due_at && task.reason !== "not_yet")
+  if (task.state === "delayed" && task.due_at && task.reason !== "not_yet" && !isSuspended(task))
     return [outcome(task), last ? "; it runs again " : "; it starts ", ago(task.due_at)];
   if (task.reason === "evaluating") return outcome(task);
   if (task.culprit) return "Skipped because of a dependency";

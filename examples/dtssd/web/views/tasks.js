@@ -3,7 +3,7 @@
 import { queryString } from "../core/api.js";
 import { copyable } from "../core/dialog.js";
 import { byId, h, isSelected } from "../core/dom.js";
-import { ago, elapsed, fullTime, none, number, plural } from "../core/format.js";
+import { ago, at, elapsed, fullTime, none, number, plural } from "../core/format.js";
 import { icon } from "../core/icons.js";
 import { href, taskLink } from "../core/links.js";
 import { can } from "../core/session.js";
@@ -13,7 +13,9 @@ import { OPERATIONS, allows, applyToMany } from "./task_actions.js";
 import { describeFilter, filterBar } from "./task_filters.js";
 import { checksOf, itemOf } from "./task_flow.js";
 import { TaskList } from "./task_list.js";
-import { endOf, exceptionOf, lastAttempt, progress, progressText, slotOf, splitDetail } from "./task_model.js";
+import {
+  endOf, exceptionOf, isSuspended, lastAttempt, progress, progressText, slotOf, splitDetail,
+} from "./task_model.js";
 
 /** @typedef {import("./task_model.js").Task} Task */
 /** @typedef {import("../core/page.js").Page} Page */
@@ -33,6 +35,7 @@ function reason(task) {
   if (exceptionOf(task))
     return [task.state === "delayed" && ["Next attempt ", ago(task.due_at), " · "], exceptionOf(task)];
   if (FAILURES.includes(task.state)) return [outcome(task), lastLine || remark].filter(Boolean).join(": ");
+  if (isSuspended(task)) return [outcome(task), task.due_at && [" until ", at(task.due_at)]];
   if (task.progress) return progressText(task.progress);
   if (task.reason === "not_yet")
     return [`Checked ${plural(checksOf(task), "time")}; next check `, ago(task.due_at), lastLine && `: ${lastLine}`];

@@ -1,0 +1,14 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef DTSS_TASKS_HISTORY_H
+#define DTSS_TASKS_HISTORY_H
+
+#include "dtss/client/prefetch.h"
+
+/* The steps, pending waits and unread messages of a task, for dtss show. The scheduler words them. */
+
+/* For the response with a task: prefetches the requests of history_print(). */
+prefetch_then history_prefetch;
+/* Fetches them and prints a line for each. Returns 0, or -1 after printing an error. */
+int history_print(const struct cli *cli, const json_t *task);
+
+#endif
