@@ -96,19 +96,30 @@ static void print_mailbox(const struct cli *cli, json_int_t id, const json_t *ma
 		       (long long)task_number(mailbox, "omitted"), (long long)id);
 }
 
+/* Returns 1 if call has the response, 0 if there is nothing to show, and -1 after printing an error. */
+static int fetch(const struct cli *cli, struct call *call, const char *path)
+{
+	if (call_ask(cli, call, "GET", path, NULL) == 0)
+		return 1;
+	/* compat 0.9: it lacks these requests, and the rest of dtss show does not need them. */
+	if (call_reason(call) == DTSS_REASON_UNKNOWN_PATH || call_reason(call) == DTSS_REASON_UNKNOWN_PARAMETER)
+		return 0;
+	return call->status == 404 ? 0 : call_tell_quiet(cli, call); /* The task may just have been removed. */
+}
+
 int history_print(const struct cli *cli, const json_t *task)
 {
 	const json_int_t id = task_number(task, "id");
-	struct call call = { 0 };
+	struct call call = { .quiet = 1 };
 	char path[96];
 	int rc = 0;
 
 	snprintf(path, sizeof path, STEPS_PATH, (long long)id);
-	if (may_have_steps(task) && (rc = call_ask(cli, &call, "GET", path, NULL)) == 0)
+	if (may_have_steps(task) && (rc = fetch(cli, &call, path)) == 1)
 		print_steps(id, call.json);
 	snprintf(path, sizeof path, MAILBOX_PATH, (long long)id);
-	if (rc == 0 && (rc = call_ask(cli, &call, "GET", path, NULL)) == 0)
+	if (rc >= 0 && (rc = fetch(cli, &call, path)) == 1)
 		print_mailbox(cli, id, call.json);
 	call_fini(&call);
-	return rc;
+	return rc < 0 ? -1 : 0;
 }

@@ -176,14 +176,17 @@ const struct json_shape api_mailbox = { JSON_SHAPE("Mailbox", mailbox_fields, st
 
 static void mailbox_answered(struct exchange *x, const struct dtss_answer *answer)
 {
+	static const struct dtss_mailbox empty = { .size = sizeof empty };
+	/* compat 0.9: its tasks have no waits and no messages. */
+	const int is_in_older_cell = dtss_node_answer_reason(x->server->node, answer) == DTSS_REASON_CELL_OUTDATED;
 	const struct query *query = x->state;
 	struct shown_mailbox shown = { .wants_values = query->wants_values != 0 };
 
-	if (answer->result != 0) {
+	if (answer->result != 0 && !is_in_older_cell) {
 		refuse_task(x, answer);
 		return;
 	}
-	shown.mailbox = answer->u.mailbox;
+	shown.mailbox = is_in_older_cell ? &empty : answer->u.mailbox;
 	shown.is_quoted = x->relay && !x->relay->is_http;
 	if (shown.mailbox->message_count > query->limit)
 		shown.omitted = shown.mailbox->message_count - query->limit;

@@ -62,6 +62,7 @@ def test_commands_reach_the_other_cell_over_http(site, cells, cli):
     commands.dtss("cancel", cancelled)
     site.write("gate", "")
     assert commands.result(second) == "second"
+    assert "succeeded" in commands.dtss("show", second)
 
     commands.dtss("schedule", "add", "often", "--every", "1s", "--queue", "far", "--cwd", site.path, "--",
                   "sh", "-c", SCRIPT, "scheduled")
