@@ -31,7 +31,7 @@ func (j *Jobs) query(ctx context.Context, kind uint32, body func(w *writer)) (*r
 // changesState reports whether a request needs an idempotency key.
 func changesState(kind uint32) bool {
 	return kind == askSubmit || kind == askCancel || kind == askRetry || kind == askPromote || kind == askSchedule ||
-		kind == askRemove
+		kind == askRemove || kind == askSend
 }
 
 // request encodes a request. The caller holds the lock.

@@ -37,6 +37,8 @@ func (o *outcome) classify(f facts) {
 	case f.control == DecideSnooze:
 		release(circumstanceDelay)
 		o.delay, o.hasStored = f.delay, f.keepsRecord
+	case f.control == controlSuspend:
+		release(circumstanceSuspended)
 	case f.control == DecideRetry:
 		o.circumstance, o.delay = circumstanceDelay, f.delay
 	case f.control == DecideFatal:

@@ -13,12 +13,14 @@ import (
 	"regexp"
 	"strconv"
 	"sync"
+
+	"dtss/internal/offline"
 )
 
 const (
-	inputsTag     = "dtss:inputs" // A task with this tag has references to results in its payload.
-	inputsMax     = 64 << 20      // bytes of a payload with its results filled in
-	inputsReaders = 16            // results that an attempt reads at a time
+	inputsTag     = offline.InputsTag // A task with this tag has references to results in its payload.
+	inputsMax     = 64 << 20          // bytes of a payload with its results filled in
+	inputsReaders = 16                // results that an attempt reads at a time
 )
 
 // A Job is a submitted task whose result has the type T.
@@ -38,21 +40,17 @@ type Job[T any] struct {
 }
 
 // Result waits for the job and decodes its JSON result. If the job did not succeed, the error is a *TaskError.
+// In a Durable handler, outside a step, it suspends the handler's own job instead of blocking.
 func (job Job[T]) Result(ctx context.Context, j *Jobs) (out T, err error) {
-	if job.ID == 0 && job.Ref != "" {
-		return out, fail(ErrInvalid.Code, "submission %s has no ID; commit, and set Job.ID to the result of Accepted", job.Ref)
-	}
-	if job.ID == 0 {
-		return job.Value, nil
-	}
-	result, err := j.result(ctx, job.ID, false)
-	if err != nil {
+	values, err := Results(ctx, j, []Job[T]{job})
+	if len(values) == 0 {
 		return out, err
 	}
-	if err := decodeResult(result, &out); err != nil {
-		return out, refuse(ErrCorrupt.Code, "result of task %d: %v", job.ID, err)
-	}
-	return out, nil
+	return values[0], err
+}
+
+func errNoID(ref Ref) error {
+	return fail(ErrInvalid.Code, "submission %s has no ID; commit, and set Job.ID to the result of Accepted", ref)
 }
 
 // A Job is marshalled with a random member name, which linkInputs replaces. Data from outside can therefore not pass for one.

@@ -68,14 +68,14 @@ func RetryOn(retryable ...error) Middleware {
 	return func(next Handler) Handler {
 		return func(ctx context.Context, a *Attempt) ([]byte, error) {
 			result, err := next(ctx, a)
-			var decision *Decision
-			if err == nil || errors.As(err, &decision) || errors.Is(err, ErrNoHandler) || isOutage(err) ||
-				ctx.Err() != nil {
+			if err == nil || decisionIn(err) != nil || errors.Is(err, ErrNoHandler) || isOutage(err) || ctx.Err() != nil {
 				return result, err
 			}
-			for _, target := range retryable {
-				if errors.Is(err, target) {
-					return result, err
+			for _, cause := range withCauses(err) {
+				for _, target := range retryable {
+					if errors.Is(cause, target) {
+						return result, err
+					}
 				}
 			}
 			return result, Fatal(err)

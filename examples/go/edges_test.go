@@ -74,7 +74,7 @@ func TestANestedStepDoesNotGetTheResultOfATopLevelStep(t *testing.T) {
 func TestANestedStepOfRelease02Resumes(t *testing.T) {
 	got, _, err := runTwice(t, func(ctx context.Context, a *Attempt) (string, error) {
 		if a.Number == 1 {
-			a.record(ctx, "pay", []byte(`"paid by 0.2"`))
+			a.record(ctx, &record{name: "pay", value: []byte(`"paid by 0.2"`)})
 			return "", errOnce
 		}
 		seller, _ := payWithin(ctx, "seller", "seller")
@@ -107,7 +107,7 @@ func TestConcurrentStepsKeepTheirOwnScopes(t *testing.T) {
 		done.Wait()
 		first, _ := a.recall(ctx, "a/pay")
 		second, err := a.recall(ctx, "b/pay")
-		return string(first) + string(second), err
+		return string(first.value) + string(second.value), err
 	})
 	if got != `"paid a" "paid b" ` || err != nil {
 		t.Error(got, err)

@@ -154,3 +154,34 @@ func ExampleJobs_List() {
 	}
 	// Output: 1 welcome <nil>
 }
+
+// A durable job waits for an approval, and holds no slot meanwhile.
+func ExampleDurable() {
+	jobs, done := open(dtss.Options{})
+	defer done()
+	publish := dtss.Define(dtss.Task{Name: "publish"}, func(ctx context.Context, doc string) (string, error) {
+		draft, err := dtss.Step(ctx, "draft", func() (string, error) { return strings.ToUpper(doc), nil })
+		if err != nil {
+			return "", err
+		}
+		reviewer, err := dtss.Receive[string](ctx, "review", 72*time.Hour)
+		if errors.Is(err, dtss.ErrTimedOut) {
+			return "expired", nil
+		}
+		if err != nil {
+			return "", err // This includes dtss.ErrSuspended.
+		}
+		return draft + ", approved by " + reviewer, nil
+	}).Durable()
+	go jobs.Work(ctx, 4, dtss.Handlers(publish))
+
+	job, err := publish.Submit(ctx, jobs, "report")
+	if err == nil {
+		err = job.Send(ctx, jobs, dtss.Message{Name: "review", Value: "Ada"})
+	}
+	if err != nil {
+		log.Fatal(err)
+	}
+	fmt.Println(job.Result(ctx, jobs))
+	// Output: REPORT, approved by Ada <nil>
+}

@@ -251,6 +251,9 @@ func (t *Task) encode(w *writer) {
 //
 // If ctx is already done, Submit sends nothing. If ctx ends after the request was sent, the tasks may exist, and the error
 // also matches ErrUnknown. Give the tasks a Key to repeat such a call safely.
+//
+// In a Durable handler, outside a step, the call is recorded, and later runs get the same IDs. They must pass the same payloads,
+// unless each task has a Key.
 func (j *Jobs) Submit(ctx context.Context, tasks ...Task) ([]uint64, error) {
 	submissions, err := j.SubmitDetailed(ctx, tasks...)
 	if err != nil {
@@ -271,6 +274,21 @@ type Submission struct {
 
 // SubmitDetailed is like Submit, but also reports which tasks were duplicates.
 func (j *Jobs) SubmitDetailed(ctx context.Context, tasks ...Task) ([]Submission, error) {
+	a := Current(ctx)
+	if len(tasks) == 0 || (tasks[0].Detach && a.hasTimedOut()) { // A cleanup is not recorded, because its run is over.
+		return j.submitAs(ctx, "", tasks)
+	}
+	if a.isReplayed(ctx) {
+		return j.submitOnce(ctx, a, tasks)
+	}
+	if halted := a.halted(); halted != nil {
+		return nil, halted
+	}
+	return j.submitAs(ctx, "", tasks)
+}
+
+// submitAs submits the tasks. step is the name of the record for this submission, or "".
+func (j *Jobs) submitAs(ctx context.Context, step string, tasks []Task) ([]Submission, error) {
 	var err error
 	j.announce()
 	tasks = append([]Task{}, tasks...)
@@ -282,7 +300,7 @@ func (j *Jobs) SubmitDetailed(ctx context.Context, tasks ...Task) ([]Submission,
 			return nil, errRefs
 		}
 	}
-	from, err := j.submitterOf(ctx, tasks)
+	from, err := j.submitterOf(ctx, step, tasks)
 	if err != nil {
 		return nil, err
 	}
@@ -312,7 +330,7 @@ func (j *Jobs) SubmitDetailed(ctx context.Context, tasks ...Task) ([]Submission,
 }
 
 func (j *Jobs) submit(ctx context.Context, from submitter, tasks []Task) ([]Submission, error) {
-	r, err := j.askSubmitFrom(ctx, from, func(w *writer) {
+	r, err := j.askFrom(ctx, askSubmit, from, func(w *writer) {
 		w.reserve(160 * len(tasks))
 		w.u32(uint32(len(tasks)))
 		for i := range tasks {
@@ -396,7 +414,18 @@ func (j *Jobs) Get(ctx context.Context, id uint64) (Outcome, error) {
 // Wait blocks until the task reaches a terminal state. A failed task is not an error; check Outcome.State.
 //
 // In a handler, Wait and Result fail with ErrState if the task needs a concurrency or debounce key of the handler's own task.
+// In a Durable handler, outside a step, they suspend the job instead of blocking.
 func (j *Jobs) Wait(ctx context.Context, id uint64) (Outcome, error) {
+	if a := Current(ctx); a.isReplayed(ctx) {
+		return j.waitDurably(ctx, a, id)
+	}
+	return j.waitInProcess(ctx, id)
+}
+
+func (j *Jobs) waitInProcess(ctx context.Context, id uint64) (Outcome, error) {
+	if child, ok := offlineChild(ctx, id); ok {
+		return child.Outcome, nil
+	}
 	j, err := j.acting(ctx)
 	if err != nil {
 		return Outcome{}, err
@@ -452,11 +481,15 @@ func (j *Jobs) look(ctx context.Context, id uint64, last view) (view, error) {
 // Result waits for the task to finish and returns its result, or nil if it stored none. If the task did not succeed, the
 // error is a *TaskError.
 func (j *Jobs) Result(ctx context.Context, id uint64) ([]byte, error) {
-	return j.result(ctx, id, false)
+	results, errs := j.results(ctx, []uint64{id})
+	return results[0], errs[0]
 }
 
 // result reads the first successful try from id on, or for an input the newest one.
 func (j *Jobs) result(ctx context.Context, id uint64, isInput bool) (result []byte, err error) {
+	if child, ok := offlineChild(ctx, id); ok {
+		return child.result()
+	}
 	j, err = j.acting(ctx)
 	if err != nil {
 		return nil, err

@@ -317,7 +317,7 @@ func TestAnyBytesDoNoHarm(t *testing.T) {
 		j.events(&reader{b: b}, fromNow)
 		answered(&reader{b: b})
 		(&Attempt{}).specified(&reader{b: b})
-		(&book{steps: b}).find("a")
+		decodeRecords(b)
 	}
 }
 

@@ -232,12 +232,12 @@ func (j *Jobs) join(ctx context.Context) (w *wire, err error) {
 }
 
 // mayMove reports whether the program can continue in another cell. A worker belongs to its cell, and only that cell
-// knows whether it has executed a submit that got no response.
+// knows whether it has executed a submit or a send that got no response.
 func (j *Jobs) mayMove() bool {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	for _, c := range j.unsent {
-		if c.sent && !c.gone && c.kind == askSubmit {
+		if c.sent && !c.gone && (c.kind == askSubmit || c.kind == askSend) {
 			return false
 		}
 	}

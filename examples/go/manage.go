@@ -251,6 +251,9 @@ func encodeSelection(w *writer, cell *uint8, isPartial bool, key string) {
 // Retry submits a finished task again, and returns the ID of the new task. Dependents that were skipped because of the old
 // task are submitted again too. If an earlier retry has repaired the task, the error is ErrState with the Reason "task_succeeded".
 func (j *Jobs) Retry(ctx context.Context, id uint64) (uint64, error) {
+	if err := checkNotReplayed(ctx, "Retry"); err != nil {
+		return 0, err
+	}
 	j, err := j.acting(ctx)
 	if err != nil {
 		return 0, err

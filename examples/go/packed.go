@@ -30,6 +30,7 @@ const (
 	circumstanceSilentCheck circumstance = packedSilentCheck
 	circumstanceProvisional circumstance = packedProvisional
 	circumstancePrefetched  circumstance = packedPrefetched
+	circumstanceSuspended   circumstance = packedSuspended
 )
 
 // pack returns the fields err and detail of a report.

@@ -36,6 +36,14 @@ func SubmitManyPgx[R PgxRow](ctx context.Context, j *Jobs, tx PgxTx[R], tasks ..
 	return j.submitTx(ctx, pgxQuery[R](tx), tasks)
 }
 
+// SendPgx is Jobs.SendTx for a transaction of pgx. Before Go 1.21, write SendPgx[pgx.Row].
+func SendPgx[R PgxRow](ctx context.Context, j *Jobs, tx PgxTx[R], to Recipient, m Message) error {
+	if tx == nil {
+		return j.sendTx(ctx, nil, to, m)
+	}
+	return j.sendTx(ctx, pgxQuery[R](tx), to, m)
+}
+
 // AcceptedPgx is Jobs.Accepted for a pool or a connection of pgx. Before Go 1.21, write AcceptedPgx[pgx.Row].
 func AcceptedPgx[R PgxRow](ctx context.Context, j *Jobs, db PgxPool[R], ref Ref) (uint64, error) {
 	if _, isTx := db.(PgxTx[R]); isTx || db == nil {

@@ -24,7 +24,7 @@ func (a *Attempt) Progress(done, total int, message string) error {
 		return fail(ErrInvalid.Code, "Progress: done is %d and total is %d, but 0 <= done <= total must hold; "+
 			"if the total is unknown, pass 0", done, total)
 	}
-	if a == nil || (a.jobs == nil && a.offline == nil) {
+	if a == nil || (a.jobs == nil && a.offline == nil) || a.halted() != nil {
 		return nil
 	}
 	if a.offline != nil {

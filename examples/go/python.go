@@ -13,7 +13,7 @@ import (
 // Python returns a Kind that calls the Python task named t.Name. In is a struct or a map whose JSON members are the
 // function's keyword arguments, in any order. The options of the task's decorator do not apply; set them in t.
 func Python[In, Out any](t Task) Kind[In, Out] {
-	return Kind[In, Out]{task: t, handle: Names{}.Handle, isPython: true, receiver: foreignType}
+	return Kind[In, Out]{task: &t, handle: Names{}.Handle, isPython: true, receiver: foreignType}
 }
 
 // tagCall adds the tag that routes a call to the Python workers that accept its arguments; see dtss_sql(7).

@@ -145,6 +145,9 @@ func (j *Jobs) ResumeSchedule(ctx context.Context, name string) error {
 // task waits for unfinished runs, unless they may overlap. If the request is resent after an outage, it runs once, but the ID
 // is that of the newest run.
 func (j *Jobs) RunSchedule(ctx context.Context, name string) (uint64, error) {
+	if err := checkNotReplayed(ctx, "RunSchedule"); err != nil {
+		return 0, err
+	}
 	before, err := j.ScheduleInfo(ctx, name)
 	if err != nil {
 		return 0, err

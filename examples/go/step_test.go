@@ -35,7 +35,7 @@ func TestOnlyACleanupStartsAfterACancellation(t *testing.T) {
 }
 
 func TestAStepWithAnUnstorableResultRunsOnceAndSaysSo(t *testing.T) {
-	results := map[string]any{"return less": strings.Repeat("x", 5000), "return a value that JSON preserves": func() {}}
+	results := map[string]any{"return less": strings.Repeat("x", stepMax), "return a value that JSON preserves": func() {}}
 	ctx, j := working(t, Options{}, func(ctx context.Context, a *Attempt) ([]byte, error) {
 		_, err := Step(ctx, strings.Repeat("n", 240), func() (any, error) { return results[a.Name], nil })
 		return nil, err

@@ -36,30 +36,35 @@ func (j *Jobs) ownAttempt(ctx context.Context) *Attempt {
 }
 
 // submitterOf returns the submitter of these tasks, which must agree on Detach because they are accepted together.
-func (j *Jobs) submitterOf(ctx context.Context, tasks []Task) (submitter, error) {
-	var from submitter
+func (j *Jobs) submitterOf(ctx context.Context, step string, tasks []Task) (submitter, error) {
+	from := j.submitterFor(ctx, step)
 	for i := range tasks {
 		if from.detach = tasks[0].Detach; tasks[i].Detach != from.detach {
 			return from, fail(ErrInvalid.Code, "Detach is set for only some of the tasks; submit those in a call of their own")
 		}
 	}
-	if a := j.ownAttempt(ctx); a != nil {
-		from.task, from.fence = a.Task, a.Fence
-	}
 	return from, nil
 }
 
-// askSubmitFrom is like ask for a submission. body writes the tasks.
-func (j *Jobs) askSubmitFrom(ctx context.Context, from submitter, body func(w *writer)) (*reader, error) {
+// submitterFor returns the submitter of a request with this context. step is the name of the request's record, or "".
+func (j *Jobs) submitterFor(ctx context.Context, step string) submitter {
+	if a := j.ownAttempt(ctx); a != nil {
+		return submitter{task: a.Task, fence: a.Fence, step: step}
+	}
+	return submitter{}
+}
+
+// askFrom is like ask for a submission or a send.
+func (j *Jobs) askFrom(ctx context.Context, kind uint32, from submitter, body func(w *writer)) (*reader, error) {
 	if from == (submitter{}) {
-		return j.ask(ctx, askSubmit, body)
+		return j.ask(ctx, kind, body)
 	}
 	if err := j.awaitWelcome(ctx); err != nil {
 		return nil, err
 	}
-	r, err := j.exchangeCall(ctx, askSubmit, func() *call {
-		c := j.newCall(askSubmit, func(token uint64) []byte {
-			return j.request(token, askSubmit, func(w *writer) {
+	r, err := j.exchangeCall(ctx, kind, func() *call {
+		c := j.newCall(kind, func(token uint64) []byte {
+			return j.request(token, kind, func(w *writer) {
 				body(w)
 				from.encode(w)
 			})

@@ -83,6 +83,7 @@ func (r rejection) As(target any) bool   { return errors.As(r.kind, target) }
 // SubmitTx submits a task as part of tx: the scheduler accepts it exactly once if tx commits, and never if tx rolls back.
 // The transaction must be in the PostgreSQL database of the scheduler's store.
 // Do not use tx concurrently. After ErrInvalid, ErrTooBig or ErrDenied it is still usable; after other errors, roll it back.
+// A Durable handler must call it inside a step, and commit there.
 //
 // For a transaction of pgx, use SubmitPgx.
 func (j *Jobs) SubmitTx(ctx context.Context, tx *sql.Tx, t Task) (Ref, error) {
@@ -94,12 +95,17 @@ func (j *Jobs) SubmitTx(ctx context.Context, tx *sql.Tx, t Task) (Ref, error) {
 //
 // For a transaction of pgx, use SubmitManyPgx.
 func (j *Jobs) SubmitManyTx(ctx context.Context, tx *sql.Tx, tasks ...Task) ([]Ref, error) {
+	return j.submitTx(ctx, sqlQuery(tx), tasks)
+}
+
+// sqlQuery returns nil for nil.
+func sqlQuery(tx *sql.Tx) rowQuery {
 	if tx == nil {
-		return j.submitTx(ctx, nil, tasks)
+		return nil
 	}
-	return j.submitTx(ctx, func(ctx context.Context, query string, args []any, dest ...any) error {
+	return func(ctx context.Context, query string, args []any, dest ...any) error {
 		return tx.QueryRowContext(ctx, query, args...).Scan(dest...)
-	}, tasks)
+	}
 }
 
 func onlyRef(refs []Ref, err error) (Ref, error) {
@@ -142,6 +148,9 @@ func (j *Jobs) prepareTx(ctx context.Context, given []Task) (tasks []Task, texts
 }
 
 func (j *Jobs) submitTx(ctx context.Context, tx rowQuery, tasks []Task) ([]Ref, error) {
+	if err := checkNotReplayed(ctx, "a submit in a transaction"); err != nil {
+		return nil, err
+	}
 	tasks, texts, err := j.prepareTx(ctx, tasks)
 	if err != nil {
 		return nil, err
@@ -157,7 +166,7 @@ func (j *Jobs) submitTx(ctx context.Context, tx rowQuery, tasks []Task) ([]Ref, 
 		}
 		return refs, nil
 	}
-	if err := j.checkTx(ctx, tx, tasks); err != nil {
+	if err := j.checkTx(ctx, tx, "SubmitTx", tasks); err != nil {
 		return nil, err
 	}
 	if len(tasks) == 0 {
@@ -181,15 +190,15 @@ func (j *Jobs) submitTx(ctx context.Context, tx rowQuery, tasks []Task) ([]Ref, 
 	return refs, nil
 }
 
-// checkTx makes sure that the scheduler can create these tasks from tx.
-func (j *Jobs) checkTx(ctx context.Context, tx rowQuery, tasks []Task) error {
+// checkTx makes sure that the scheduler can create these tasks from tx. call names the function for errors.
+func (j *Jobs) checkTx(ctx context.Context, tx rowQuery, call string, tasks []Task) error {
 	if j == nil || j.cluster == nil {
-		return fail(ErrUnsupported.Code, "SubmitTx needs a dtss:// scheduler with a PostgreSQL store")
+		return fail(ErrUnsupported.Code, "%s needs a dtss:// scheduler with a PostgreSQL store", call)
 	}
 	if tx == nil {
-		return fail(ErrInvalid.Code, "SubmitTx needs a transaction, but tx is nil")
+		return fail(ErrInvalid.Code, "%s needs a transaction, but tx is nil", call)
 	}
-	if err := j.checkStore(ctx, tx); err != nil {
+	if err := j.checkStore(ctx, tx, call); err != nil {
 		return err
 	}
 	for i := range tasks {
@@ -200,12 +209,16 @@ func (j *Jobs) checkTx(ctx context.Context, tx rowQuery, tasks []Task) error {
 	return nil
 }
 
+// rowStatement returns a query that adds one row to the outbox, from its JSON and its payload in hex, and returns the ref.
+func (j *Jobs) rowStatement() string {
+	return "SELECT " + j.schema() + ".submit($1::text::jsonb, decode($2, 'hex'))::text"
+}
+
 // submitQuery returns a query that submits the tasks in order, and returns their refs separated by commas. Its arguments are
 // strings, because the drivers have no array type in common.
 func (j *Jobs) submitQuery(tasks []Task, texts []string) (query string, args []any) {
 	if len(tasks) == 1 {
-		return "SELECT " + j.schema() + ".submit($1::text::jsonb, decode($2, 'hex'))::text",
-			[]any{texts[0], hex.EncodeToString(tasks[0].Payload)}
+		return j.rowStatement(), []any{texts[0], hex.EncodeToString(tasks[0].Payload)}
 	}
 	pairs := make([]string, len(tasks))
 	for i := range tasks {
@@ -280,10 +293,10 @@ func (j *Jobs) schema() string {
 }
 
 // checkStore makes sure that the scheduler will see what tx commits. Before the first connection, any store passes.
-func (j *Jobs) checkStore(ctx context.Context, tx rowQuery) error {
+func (j *Jobs) checkStore(ctx context.Context, tx rowQuery, call string) error {
 	var theirs string
 	if err := tx(ctx, "SELECT "+j.schema()+".store_identity()", nil, &theirs); err != nil {
-		return fmt.Errorf("SubmitTx: cannot use the PostgreSQL store in schema %s through tx: %w", j.schema(), err)
+		return fmt.Errorf("%s: cannot use the PostgreSQL store in schema %s through tx: %w", call, j.schema(), err)
 	}
 	if j.neverConnected() {
 		return nil
@@ -293,11 +306,11 @@ func (j *Jobs) checkStore(ctx context.Context, tx rowQuery) error {
 	ours, shared := hex.EncodeToString(j.identity), j.shared
 	j.mu.Unlock()
 	if !shared { // A copy in a SQLite file has the same identity.
-		return fail(ErrUnsupported.Code, "SubmitTx needs a PostgreSQL store, but %s does not use one", j.path)
+		return fail(ErrUnsupported.Code, "%s needs a PostgreSQL store, but %s does not use one", call, j.path)
 	}
 	if theirs != ours {
-		return fail(ErrInvalid.Code, "SubmitTx: schema %s of the transaction's database holds store %s, which %s does not use",
-			j.schema(), theirs, j.path)
+		return fail(ErrInvalid.Code, "%s: schema %s of the transaction's database holds store %s, which %s does not use",
+			call, j.schema(), theirs, j.path)
 	}
 	return nil
 }

@@ -58,7 +58,7 @@ func Func[In, Out any](f func(context.Context, In) (Out, error)) Handler {
 // Call submits t with in as its JSON payload, waits for the task to finish, and decodes its JSON result. It is the
 // counterpart of Func.
 func Call[Out any](ctx context.Context, j *Jobs, t Task, in any) (out Out, err error) {
-	if t, err = (Kind[any, Out]{task: t, receiver: chosenType}).Task(in); err != nil {
+	if t, err = (Kind[any, Out]{task: &t, receiver: chosenType}).Task(in); err != nil {
 		return out, err
 	}
 	ids, err := j.Submit(ctx, t)
@@ -70,16 +70,26 @@ func Call[Out any](ctx context.Context, j *Jobs, t Task, in any) (out Out, err e
 
 // A Kind ties a task name and its options to a function, so that the compiler checks the arguments of every submission.
 type Kind[In, Out any] struct {
-	task      Task
+	// The pointer keeps a Kind within 128 bytes. For a larger one, Go 1.19 compiles the method value kind.Handle into a closure
+	// that points to a stack frame.
+	task      *Task
 	handle    Handler
 	configure []func(In, *Task)
 	isPython  bool
+	isDurable bool
 	receiver  receiver // of the arguments
 }
 
 // Define returns a Kind whose tasks are like t and run f. Arguments and results are encoded as JSON.
 func Define[In, Out any](t Task, f func(context.Context, In) (Out, error)) Kind[In, Out] {
-	return Kind[In, Out]{task: t, handle: Func(f)}
+	return Kind[In, Out]{task: &t, handle: Func(f)}
+}
+
+// Durable returns a copy of k whose function can sleep, receive messages and suspend for results; see the function Durable.
+// Its tasks cannot have Debounce, which would cancel a job while it waits.
+func (k Kind[In, Out]) Durable() Kind[In, Out] {
+	k.handle, k.isDurable = Durable(k.handle), true
+	return k
 }
 
 // With returns a copy of k that calls configure for each task. Use it to compute keys from the arguments, or to change an
@@ -102,7 +112,15 @@ func mergeLimits[V any](earlier, later map[string]V) map[string]V {
 }
 
 // Name returns the name of the kind's tasks.
-func (k Kind[In, Out]) Name() string { return k.task.Name }
+func (k Kind[In, Out]) Name() string { return k.template().Name }
+
+// template returns the task that was passed to Define.
+func (k Kind[In, Out]) template() Task {
+	if k.task == nil {
+		return Task{}
+	}
+	return *k.task
+}
 
 // Handle is the kind's Handler.
 func (k Kind[In, Out]) Handle(ctx context.Context, a *Attempt) ([]byte, error) {
@@ -112,7 +130,7 @@ func (k Kind[In, Out]) Handle(ctx context.Context, a *Attempt) ([]byte, error) {
 // Task returns the task for these arguments, for SubmitTx, Schedule, or a Submit of several tasks. It returns
 // ErrInvalid if the arguments would not arrive equal.
 func (k Kind[In, Out]) Task(in In) (t Task, err error) {
-	t = k.task
+	t = k.template()
 	var zones string
 	if t.Payload, err = json.Marshal(in); err == nil {
 		err = findLoss(in, k.receiver)
@@ -132,6 +150,10 @@ func (k Kind[In, Out]) Task(in In) (t Task, err error) {
 		concurrency, rates := t.Concurrency, t.Rates
 		configure(in, &t)
 		t.Concurrency, t.Rates = mergeLimits(concurrency, t.Concurrency), mergeLimits(rates, t.Rates)
+	}
+	if k.isDurable && t.Debounce != (Debounce{}) {
+		return t, fail(ErrInvalid.Code, "the durable task %q cannot have Debounce, which would cancel it while it waits; "+
+			"submit it from an ordinary task that has Debounce", t.Name)
 	}
 	if zones != "" {
 		t.Headers = clone(t.Headers)

@@ -52,6 +52,18 @@ func encodeResult[T any](value T) ([]byte, error) {
 	return zoned, nil
 }
 
+// encodeMessage returns the value of a message in the format of a result, or an error if it would not arrive equal.
+func encodeMessage(value any) ([]byte, error) {
+	text, err := marshalResult(value)
+	if err == nil {
+		err = findLoss(value, chosenType)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return withZones(value, text)
+}
+
 // encodeStep returns the JSON of a step's result, or an error if a retry could not restore the value from it.
 func encodeStep[T any](value T) ([]byte, error) {
 	text, err := marshalResult(value)

@@ -72,7 +72,7 @@ func TestValuesArriveUnchanged(t *testing.T) {
 				map[string]any{"n": uint64(math.MaxUint64)}, json.Number("123456789012345678901234567890")}}}}
 		in.When.Time = time.Unix(1e9, 1).UTC()
 		in.Lock()
-		out, err := Call[*value](ctx, j, kind.task, in)
+		out, err := Call[*value](ctx, j, kind.template(), in)
 		in.Unlock()
 		in.cache = 0
 		must(t, err)
@@ -176,7 +176,7 @@ func TestTheDefaultsOfAPythonDeclarationArrive(t *testing.T) {
 func TestADeclinedUniqueTaskDoesNotSwallowANewOne(t *testing.T) {
 	kind := Define(Task{Name: "charge", Key: "k", Unique: true}, identity[charge])
 	ctx, j := working(t, Options{}, Handlers(kind))
-	old := kind.task
+	old := kind.template()
 	old.Payload = []byte(`{"cents":500}`)
 	id := submit(ctx, t, j, old)
 	for { // The old task matches until the worker has declined it.

@@ -55,6 +55,7 @@ type Attempt struct {
 	link      ownerLink
 	book      book
 	scope     scope
+	flow      flow
 	logMu     sync.Mutex
 	logged    uint64 // bytes in its stderr log
 	isCheck   bool   // It evaluates a condition, or is the check of a sensor.
@@ -320,10 +321,7 @@ func (a *Attempt) call(ctx context.Context, handle Handler, finish func([]byte, 
 			f = describe(fmt.Errorf("panic%s: %v", where, value))
 			a.log(ctx, fmt.Sprintf("%s\n\n%s", f.message, debug.Stack()))
 		}
-		if refusal := a.scope.refused(); refusal != nil {
-			f = describe(refusal)
-		}
-		finish(result, f)
+		finish(result, a.conclude(ctx, f))
 	}()
 	if result, err = handle(ctx, a); err == nil && len(result) > resultMax {
 		err = Fatal(fail(ErrTooBig.Code, "the result is %d bytes, but the limit is %d", len(result), resultMax))
@@ -347,12 +345,15 @@ func describe(err error) *failure {
 		return nil
 	}
 	f := &failure{facts: facts{exitCode: 1, message: err.Error(), declined: errors.Is(err, ErrNoHandler)}, err: err}
-	var coded interface{ ExitCode() int }
-	if errors.As(err, &coded) && coded.ExitCode() != 0 {
-		f.exitCode = coded.ExitCode()
+	for _, cause := range withCauses(err) {
+		var coded interface{ ExitCode() int }
+		if errors.As(cause, &coded) && coded.ExitCode() != 0 {
+			f.exitCode = coded.ExitCode()
+			break
+		}
 	}
-	var decision *Decision
-	if errors.As(err, &decision) && decision != nil {
+	decision := decisionIn(err)
+	if decision != nil {
 		f.control, f.delay = decision.Kind, decision.Delay
 	}
 	f.outage, f.signalled = decision == nil && isOutage(err), isSignalled(err)

@@ -433,6 +433,11 @@ func (w *worker) assigned(r *reader, from time.Time) {
 		if news&assignToken != 0 {
 			a.link.token = r.text()
 		}
+		if news&assignNoSteps != 0 {
+			a.book.history = historyNone
+		} else if news&assignContinued != 0 {
+			a.book.history = historyContinued
+		}
 	}
 	if r.bad || w.handle == nil || w.err != nil || w.orphans > 0 || incarnation != w.incarnation || epoch < w.epoch ||
 		a.Fence <= w.fence || !time.Now().Before(w.term(a)) {

@@ -1,13 +1,21 @@
 // SPDX-License-Identifier: MIT
 
 // Package dtsstest runs handlers and their steps in a test. It needs no scheduler, no files and no cgo, and it never waits
-// for a backoff or a snooze.
+// for a backoff, a snooze, a sleep or the timeout of a wait.
 //
 //	job := dtsstest.New(handler, dtss.Task{Attempts: 3, Payload: payload})
 //	job.CrashAfter("charge")
 //	last := job.Run(ctx)
 //
-// Tasks that the handler submits are recorded instead of run, so its *dtss.Jobs may be nil.
+// Tasks that the handler submits are recorded instead of run, so its *dtss.Jobs may be nil. To run them, call
+// Job.RunChildren.
+//
+// A durable handler is suspended and replayed as on a worker. Give it messages with Job.Send:
+//
+//	job := dtsstest.New(publish.Handle, task)
+//	job.Attempt(ctx) // It runs until the first wait.
+//	job.Send(dtss.Message{Name: "review", Value: true})
+//	last := job.Run(ctx)
 package dtsstest
 
 import (
@@ -20,8 +28,11 @@ import (
 	"dtss/internal/offline"
 )
 
-// runsMax bounds Run, because a handler that snoozes for ever would otherwise hang the test.
-const runsMax = 10000
+const (
+	runsMax   = 10000  // It bounds Run, because a handler that snoozes for ever would otherwise hang the test.
+	eventsMax = 100000 // It bounds the attempts of other tasks during one wait.
+	rootID    = 1      // the ID of the job that New returns
+)
 
 // ErrCrashed is the error of an attempt that CrashAfter interrupted.
 var ErrCrashed = errors.New("dtsstest: the worker crashed")
@@ -30,12 +41,23 @@ var ErrCrashed = errors.New("dtsstest: the worker crashed")
 type Job struct {
 	Results []Result // of all attempts so far
 
-	handler  dtss.Handler
-	task     dtss.Task
-	number   int
-	failures int
-	steps    []byte
-	crashes  map[string]bool
+	family    *family
+	id        uint64
+	handler   dtss.Handler
+	task      dtss.Task
+	number    int
+	failures  int
+	steps     []byte
+	crashes   map[string]bool
+	continues bool       // The next attempt continues the steps of a snoozed one, and so shares a number with those after it.
+	running   sync.Mutex // Several goroutines of a handler may wait for the same task.
+
+	// The family's lock guards these.
+	state        dtss.State
+	children     []*Job
+	mailbox      mailbox
+	waits        map[string]*pendingWait
+	suspendedFor *pendingWait
 }
 
 // A Result describes one attempt.
@@ -44,20 +66,20 @@ type Result struct {
 	Value     []byte        // the handler's result
 	Err       error         // the handler's error
 	Snoozed   bool          // The handler returned the error of dtss.Snooze.
+	Suspended bool          // The durable handler waits. Snoozed is false, and Err is dtss.ErrSuspended.
+	Awaiting  string        // the name of the message for which it waits, if any
 	Delay     time.Duration // that the handler passed to dtss.Snooze or dtss.RetryAfter
 	Steps     []string      // the steps that this attempt completed; skipped ones are not listed
 	Progress  []dtss.Progress
 	Submitted []dtss.Task
+	Sent      []Sent
 	Stderr    string   // warnings, and the stack trace of a panic
 	Warnings  []string // the codes of Attempt.Warn, each once
 }
 
 // New returns a job that has not run yet. To include middleware, wrap the handler with dtss.Chain.
 func New(handler dtss.Handler, task dtss.Task) *Job {
-	if task.Queue = queueOf(task); task.Attempts == 0 {
-		task.Attempts = 1
-	}
-	return &Job{handler: handler, task: task, number: 1, crashes: map[string]bool{}}
+	return (&family{jobs: map[uint64]*Job{}}).add(rootID, handler, task)
 }
 
 // Call runs a task of this kind to its end, and returns its result or the error of its last attempt. To pass the result of
@@ -84,19 +106,33 @@ func Call[In, Out any](ctx context.Context, kind dtss.Kind[In, Out], in In) (out
 func (j *Job) CrashAfter(step string) { j.crashes[step] = true }
 
 // Run makes attempts until the task has succeeded or failed, and returns the last one. It gives up after 10,000 attempts,
-// or when ctx is done.
+// or when ctx is done. It also returns while the job is suspended, if only a message from the test could resume it.
 func (j *Job) Run(ctx context.Context) Result {
 	for n := 1; ; n++ {
-		if last := j.Attempt(ctx); last.State >= dtss.Succeeded || n == runsMax || ctx.Err() != nil {
+		last := j.Attempt(ctx)
+		if last.State >= dtss.Succeeded || n == runsMax || ctx.Err() != nil || !j.advance(ctx) {
 			return last
 		}
 	}
 }
 
 // Attempt makes one attempt. If the task has already succeeded or failed, Attempt returns the last result again.
+//
+// If the job is suspended, Attempt first runs its children and skips time until the wait ends, so a wait for a message that
+// has not been sent times out. If the wait cannot end, the job is replayed and suspends again.
 func (j *Job) Attempt(ctx context.Context) Result {
+	j.advance(ctx)
+	return j.attempt(ctx)
+}
+
+func (j *Job) attempt(ctx context.Context) Result {
+	j.running.Lock()
+	defer j.running.Unlock()
 	if n := len(j.Results); n > 0 && j.Results[n-1].State >= dtss.Succeeded {
 		return j.Results[n-1]
+	}
+	if j.failedDependency() != nil {
+		return j.conclude(Result{State: dtss.Skipped}, nil)
 	}
 	t, testCtx := j.task, ctx
 	ctx, cancel := context.WithCancel(ctx)
@@ -106,25 +142,44 @@ func (j *Job) Attempt(ctx context.Context) Result {
 		ctx, release = context.WithTimeout(ctx, t.Timeout)
 		defer release()
 	}
-	handlerCtx, recorder := Record(ctx)
 	s := &store{job: j, testCtx: testCtx, cancel: cancel}
-	attempt := &dtss.Attempt{Task: 1, Number: j.number, Fence: uint64(len(j.Results) + 1), Name: t.Name,
+	attempt := &dtss.Attempt{Task: j.id, Number: j.number, Fence: uint64(len(j.Results) + 1), Name: t.Name,
 		Payload: t.Payload, Argv: t.Argv, Queue: t.Queue, Labels: t.Labels, Headers: t.Headers, MaxAttempts: t.Attempts}
-	value, err := offline.Run(handlerCtx, s, attempt, j.handler)
+	value, err := offline.Run(intercept(ctx, s.submit, s.send), s, attempt, j.handler)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	r := s.result
-	r.Value, r.Err, r.Submitted = value, err, recorder.Tasks()
+	r.Value, r.Err, r.Submitted, r.Sent = value, err, s.recorder.Tasks(), s.recorder.Messages()
 	if s.over {
 		r.State, r.Value, r.Err = dtss.Ready, nil, ErrCrashed
 	} else {
 		j.decide(&r, ctx.Err())
 	}
-	if !r.Snoozed || len(r.Steps) > 0 || r.Stderr != "" {
-		j.number++
+	if r.Snoozed && s.suspendedFor != nil && errors.Is(err, dtss.ErrSuspended) {
+		r.Snoozed, r.Suspended, r.Awaiting = false, true, s.suspendedFor.MessageName
 	}
+	j.count(r, s.hasAppended)
 	s.over, s.wasCancelled = true, testCtx.Err() != nil
-	j.Results = append(j.Results, r)
+	return j.conclude(r, s.suspendedFor)
+}
+
+// count sets the number of the next attempt.
+func (j *Job) count(r Result, hasAppended bool) {
+	if !r.Snoozed && !r.Suspended {
+		j.number, j.continues = j.number+1, false
+	} else if !j.continues && (r.Suspended || hasAppended || r.Stderr != "") {
+		j.number, j.continues = j.number+1, true
+	}
+}
+
+// conclude adds the result of an attempt. wait applies if the attempt has suspended.
+func (j *Job) conclude(r Result, wait *pendingWait) Result {
+	j.family.mu.Lock()
+	defer j.family.mu.Unlock()
+	j.Results, j.state, j.suspendedFor = append(j.Results, r), r.State, nil
+	if r.Suspended {
+		j.suspendedFor = wait
+	}
 	return r
 }
 
@@ -132,7 +187,9 @@ func (j *Job) Attempt(ctx context.Context) Result {
 func (j *Job) decide(r *Result, stopped error) {
 	decision := &dtss.Decision{}
 	if stopped == nil {
-		errors.As(r.Err, &decision)
+		if own := offline.Decision(r.Err).(*dtss.Decision); own != nil {
+			decision = own
+		}
 	} else if r.Err == nil {
 		r.Value, r.Err = nil, stopped
 	}
@@ -157,6 +214,10 @@ type store struct {
 	cancel       context.CancelFunc
 	mu           sync.Mutex
 	result       Result
+	recorder     Recorder
+	suspendedFor *pendingWait // The family's lock guards it.
+	isDurable    bool
+	hasAppended  bool
 	wasCancelled bool // before the attempt ended
 	over         bool // The attempt has crashed or ended.
 }
@@ -191,16 +252,46 @@ func (s *store) IsCancelled() bool {
 
 func (s *store) Steps() []byte { return append([]byte{}, s.job.steps...) }
 
-func (s *store) Record(name string, steps []byte) error {
+func (s *store) MarkDurable() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.isDurable = true
+}
+
+// submit records a task. Its ID is unique in the family if a later run may use it, and otherwise only in the attempt.
+func (s *store) submit(t dtss.Task) (id uint64, duplicate bool) {
+	s.mu.Lock()
+	isShared := s.isDurable || s.job.family.handler != nil
+	s.mu.Unlock()
+	if !isShared {
+		return s.recorder.add(t)
+	}
+	if id, duplicate = s.job.family.submit(s.job, t); !duplicate {
+		s.recorder.add(t)
+	}
+	return id, duplicate
+}
+
+func (s *store) send(e offline.Envelope) (recipient uint64, err error) {
+	if recipient, err = s.job.family.send(e); err == nil {
+		s.recorder.addMessage(e)
+	}
+	return recipient, err
+}
+
+func (s *store) Append(records []byte, completed []string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.over {
 		return ErrCrashed
 	}
-	s.job.steps, s.result.Steps = steps, append(s.result.Steps, name)
-	if s.over = s.job.crashes[name]; s.over {
-		s.cancel()
-		return ErrCrashed
+	s.job.steps, s.hasAppended = append(s.job.steps, records...), true
+	s.result.Steps = append(s.result.Steps, completed...)
+	for _, name := range completed {
+		if s.over = s.job.crashes[name]; s.over {
+			s.cancel()
+			return ErrCrashed
+		}
 	}
 	return nil
 }

@@ -3,12 +3,19 @@
 // Package offline lets dtsstest run handlers and record submissions without a scheduler.
 package offline
 
-import "context"
+import (
+	"context"
+	"time"
+)
 
 // A Store replaces the scheduler for one attempt.
 type Store interface {
-	Steps() []byte                          // the encoded steps that are complete
-	Record(name string, steps []byte) error // steps includes the new one
+	Steps() []byte                                   // the encoded steps that are complete
+	Append(records []byte, completed []string) error // completed names the handler's own steps among the records
+	MarkDurable()
+	Wait(w Wait) (Verdict, error)
+	Finish(id uint64) (outcome any, result []byte, ok bool) // runs a submitted task; outcome is a dtss.TaskError
+	HasInputs() bool                                        // The payload refers to the results of such tasks.
 	Failures() int
 	UniqueKey() string // "" unless the task is unique
 	IsCancelled() bool
@@ -21,6 +28,57 @@ type Store interface {
 // RecorderKey is the context key of a func(dtss.Task) (id uint64, duplicate bool), which receives submitted tasks.
 // A function that knows no duplicates may return only the ID.
 type RecorderKey struct{}
+
+// SenderKey is the context key of a func(Envelope) (recipient uint64, err error), which receives sent messages.
+type SenderKey struct{}
+
+// An Envelope is a dtss.Message with an encoded value, and its dtss.Recipient.
+type Envelope struct {
+	ID                  uint64
+	TaskKey, Queue, Ref string
+	Name, Key           string
+	Value               []byte
+}
+
+// A Wait is a struct dtss_wait of the attempt. Without a message name and jobs, it is a sleep.
+type Wait struct {
+	Step        string
+	MessageName string
+	LastMessage uint64
+	Jobs        []uint64
+	HasTimeout  bool
+	Timeout     time.Duration
+}
+
+// A Verdict is a struct dtss_wait_result.
+type Verdict struct {
+	Kind          uint8
+	MessageNumber uint64
+	Value         []byte
+}
+
+// The kinds of Verdict, as in enum dtss_verdict.
+const (
+	Message = iota + 1
+	JobsEnded
+	TimedOut
+	Suspend
+)
+
+// InputsTag marks a task whose payload refers to results.
+const InputsTag = "dtss:inputs"
+
+// MailboxMax is the limit for the bytes of a job's unread messages.
+var MailboxMax int
+
+// Encode checks and encodes a dtss.Message.
+var Encode func(message any) (Envelope, error)
+
+// Refuse returns a *dtss.Error with the code of kind. An empty reason stands for the general one.
+var Refuse func(kind error, reason, text string) error
+
+// Decision returns the *dtss.Decision that applies to a handler's error. The pointer is nil if there is none.
+var Decision func(err error) any
 
 // Decode reads a result as package dtss does.
 var Decode func(text []byte, into any) error
