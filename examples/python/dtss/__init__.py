@@ -23,7 +23,7 @@ from typing import TYPE_CHECKING, Optional, Union
 from . import _declared, _job, _task
 from ._access import MEMORY
 from ._attempt import Attempt, current, progress
-from ._control import Fatal, Retry, Snooze, SoftTimeout
+from ._control import Fatal, Retry, Snooze, SoftTimeout, StepFailed, Suspended
 from ._convert import register_type
 from ._exceptions import Error, Refused, Stopped, Unavailable
 from ._info import Eta, Incomplete, JobInfo, JobProgress, TimeRange, WorkerInfo
@@ -37,6 +37,7 @@ from ._schedule import When
 from ._stored_schedules import ScheduleInfo
 from ._task import AsyncTask, Task
 from ._typing import Duration
+from ._waits import areceive, asleep, receive, sleep
 from ._warnings import DtssWarning
 
 if TYPE_CHECKING:
@@ -45,10 +46,11 @@ if TYPE_CHECKING:
 __all__ = ["open", "Queue", "Task", "AsyncTask", "Job", "Jobs", "Progress", "Attempt", "current", "progress", "Error",
            "Refused", "Failed", "Stopped", "Uncommitted", "Fatal", "Retry", "Snooze", "Call", "JobInfo", "JobProgress",
            "QueueInfo", "LimitInfo", "Eta", "TimeRange", "Incomplete", "Unavailable", "register_type", "DtssWarning",
-           "SoftTimeout", "When", "WorkerInfo", "ScheduleInfo"]
+           "SoftTimeout", "When", "WorkerInfo", "ScheduleInfo", "sleep", "asleep", "receive", "areceive", "StepFailed",
+           "Suspended"]
 __version__: str = _declared.DTSS_VERSION
 
-for _public in Failed, Job, Jobs, Progress, Queue, Task:
+for _public in Failed, Job, Jobs, Progress, Queue, StepFailed, Suspended, Task:
     _public.__module__ = __name__  # Pickles and tracebacks contain this name.
 for _module in _job, _task:
     vars(_module)["Queue"] = Queue  # They cannot import it, but typing.get_type_hints() looks for it there.

@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING, Any, AsyncIterator, Callable, Dict, Iterator, 
 
 from . import _declared as c
 from . import _inputs, _loop, _options, _schedule, _task_limits
-from ._control import Fatal, Retry, Snooze
+from ._control import Fatal, Retry, Snooze, Suspended, original_of
 from ._errors import message_of, trace_of
 from ._exceptions import Error, Outage, Refused, Stopped, StopReason, Unstorable, outages
 from ._history import attempts_of
@@ -26,7 +26,7 @@ from ._library import cut
 from ._middleware import Call
 from ._models import UnknownField
 from ._native import Hub
-from ._records import DECLINED, SUCCEEDED, Outcome, Work
+from ._records import DECLINED, SUCCEEDED, SUSPENDED, Outcome, Work
 from ._safe_points import interruptible
 from ._spec import (CHANGED_HEADER, CONVERTED_HEADER, DEFAULTS_HEADER, EXPIRES_HEADER, NIL_HEADER, ORDER_HEADER,
                     PER_CALL_HEADER, SQL_HEADER, UNSET_HEADER, ZONES_HEADER)
@@ -34,6 +34,7 @@ from ._warnings import codes_in
 
 if TYPE_CHECKING:
     from . import Queue, Task
+    from ._replay import Replay
     from ._steps import Steps
 
 RESUME_S = 0.02  # how often a job whose wait is over asks for a slot
@@ -119,6 +120,8 @@ def _is_signalled(error: Optional[BaseException]) -> bool:
 class Host(Protocol):
     """What an attempt needs from its worker, which may be in another process. No method waits for the scheduler."""
 
+    skips_time: bool  # The pause between the tries of a step takes no time.
+
     def connection(self) -> Hub: ...
 
     def stopping(self, work: Work) -> bool: ...
@@ -186,6 +189,7 @@ class Attempt:
         self._has_arguments = False  # A stop cannot have caused an earlier failure.
         self._pid, self._lock = os.getpid(), threading.Lock()
         self._thread, self._was_async = threading.get_ident(), False
+        self._replay: Optional[Replay] = None
         self._steps: Optional[Steps] = None
         self._warnings: Set[str] = set()
         self._stored_warnings: Dict[str, str] = {}  # the first detail of each code
@@ -240,7 +244,9 @@ class Attempt:
         """
         if code not in ("ignored_field", "value_changed"):
             raise ValueError(f"warn({code!r}): expected 'ignored_field' or 'value_changed'")
-        detail = _options.text("detail", detail)
+        self._store_warning(code, _options.text("detail", detail))
+
+    def _store_warning(self, code: str, detail: str) -> None:
         if code not in codes_in(self._work.allow):
             self._stored_warnings.setdefault(code, detail)
 
@@ -255,6 +261,12 @@ class Attempt:
                 earlier = attempts_of(self._host.connection(), self.job)[:self.number - 1]
                 self._only_declined = bool(earlier) and all(each.declined for each in earlier)
         return self.number == 1 or bool(self._only_declined)
+
+    def _has_expired(self) -> bool:
+        """Whether the job is starting for the first time, and later than expires= allows."""
+        is_resumed = self._task._is_durable and self._work.history == c.DTSS_HISTORY_CONTINUED
+        is_late = bool(self._expires) and datetime.fromisoformat(self._expires).timestamp() <= time.time()
+        return is_late and not is_resumed and self._is_first_run()
 
     def _acts_on(self, queue: Queue) -> bool:
         """Whether calls on this queue use the attempt's token. A queue with other credentials keeps its own."""
@@ -287,17 +299,19 @@ class Attempt:
                 value = self._call(lambda coroutine: drive(lifecycle.around_coroutine(coroutine), self.job,
                                                            lambda: self.stopping))
             self._exit_if_forked(None)
-            if self._steps and self._steps.refusal:
-                raise self._steps.refusal
+            if self._replay and (verdict := self._replay.conclude(None)):
+                raise verdict
             return self._with_warnings(SUCCEEDED if value is None else Outcome(result=task.shape.pack_result(value)))
         except BaseException as error:
             self._exit_if_forked(error)
-            if self._steps and self._steps.refusal and isinstance(error, Exception):
-                error = self._steps.refusal  # The job may have caught it, and raised an error that allows a retry.
+            if self._replay:  # The job may have caught a refusal or a suspension, and raised another error.
+                error = self._replay.conclude(error) or error
             return self._with_warnings(self._failure(error))
         finally:
             running.discard(self)
             _attempt.reset(token)
+            if self._replay:
+                self._replay.close()
             if self._work.token:
                 self._unlink()
 
@@ -315,14 +329,15 @@ class Attempt:
         """A changed value may also explain a failure. After a snooze or an outage, the next attempt finds it again."""
         if not self._stored_warnings:
             return outcome
-        if outcome.cause != c.DTSS_CAUSE_EXIT or outcome.outage or outcome.control == c.DTSS_CONTROL_SNOOZE:
+        is_postponed = outcome.control in (c.DTSS_CONTROL_SNOOZE, c.DTSS_CONTROL_SUSPEND)
+        if outcome.cause != c.DTSS_CAUSE_EXIT or outcome.outage or is_postponed:
             return outcome
         return outcome._replace(warnings=tuple(self._stored_warnings.items()))
 
     def _call(self, drive: Callable[[Any], Any]) -> Any:
         """Call the task's function inside the middleware. If it is async, return drive(coroutine)."""
         task, work = self._task, self._work
-        if self._expires and datetime.fromisoformat(self._expires).timestamp() <= time.time() and self._is_first_run():
+        if self._expires and self._has_expired():
             raise Fatal(f"the job expired at {self._expires}, before it started")
         if self._encoding or work.tags or task.shape.typed or task.shape.with_typed_dicts:
             try:
@@ -339,13 +354,17 @@ class Attempt:
     def _invoke(self, args: Tuple[Any, ...], kwargs: Dict[str, Any], drive: Callable[[Any], Any]) -> Any:
         """A SoftTimeout is raised only inside this call, where the function or its middleware can catch it."""
         task, hooks = self._task, self._task.queue._hooks
+        function = task._durable_function(self) if task._is_durable else task.function
         if hooks.plain or hooks.awaited:
-            return hooks.run(Call(task.name, self._work.queue, args, kwargs, self.headers), task.function, drive)
-        value = interruptible(task.function, *args, **kwargs)
+            return hooks.run(Call(task.name, self._work.queue, args, kwargs, self.headers), function, drive)
+        value = interruptible(function, *args, **kwargs)
         return drive(value) if isinstance(value, CoroutineType) else value
 
     def _failure(self, error: BaseException) -> Outcome:
         import asyncio
+        if isinstance(error, Suspended):
+            log.debug("job %d (%s) is suspended", self.job, self._task.name)
+            return SUSPENDED
         if isinstance(error, (Stopped, asyncio.CancelledError)) and self.stopping:
             self._was_async = isinstance(error, asyncio.CancelledError)
             return Outcome(cause=c.DTSS_CAUSE_CANCEL, trace=trace_of(error))
@@ -360,21 +379,26 @@ class Attempt:
         if isinstance(error, Snooze):  # A traceback in the job's log would make the record grow with each snooze.
             log.info("job %d (%s) %s", self.job, self._task.name, error)
             return Outcome(exit_code=1, detail=str(error), control=c.DTSS_CONTROL_SNOOZE,
-                           delay_ms=round(error.seconds * 1000), keeps_record=bool(self._steps and self._steps.offset))
-        is_permanent = not isinstance(error, Retry) and (
-            isinstance(error, Unstorable) or not isinstance(error, self._task._retry_on))
+                           delay_ms=round(error.seconds * 1000),
+                           keeps_record=bool(self._replay and self._replay.has_added))
+        return self._own_failure(error, original_of(error))
+
+    def _own_failure(self, error: BaseException, cause: BaseException) -> Outcome:
+        """If the error is a StepFailed, the retry rules apply to its cause."""
+        is_listed = isinstance(error, self._task._retry_on) or isinstance(cause, self._task._retry_on)
+        is_permanent = not isinstance(cause, Retry) and (isinstance(error, Unstorable) or not is_listed)
         if self._has_arguments and self._must_stop():  # The stop decides the outcome, and the worker logs it.
             level = logging.WARNING
         else:
-            level = logging.ERROR if is_permanent or isinstance(error, Fatal) else failure_level(self._host, self._work)
-        if isinstance(error, Retry):
+            level = logging.ERROR if is_permanent or isinstance(cause, Fatal) else failure_level(self._host, self._work)
+        if isinstance(cause, Retry):
             log.log(level, "job %d (%s) failed in attempt %d: %s", self.job, self._task.name, self.number, error,
                     exc_info=error if level == logging.ERROR else None)
             return Outcome(exit_code=1, detail=str(error), trace=trace_of(error),
-                           control=0 if error.after is None else c.DTSS_CONTROL_RETRY,
-                           delay_ms=round((error.after or 0) * 1000), is_signalled=_is_signalled(error))
+                           control=0 if cause.after is None else c.DTSS_CONTROL_RETRY,
+                           delay_ms=round((cause.after or 0) * 1000), is_signalled=_is_signalled(error))
         log.log(level, "job %d (%s) failed in attempt %d", self.job, self._task.name, self.number, exc_info=error)
-        is_retriable = not is_permanent and not isinstance(error, Fatal)
+        is_retriable = not is_permanent and not isinstance(cause, Fatal)
         if is_retriable and self._task._needs_retries and self._work.attempts_max == 1:
             self._task.shape.log_once("", "retry_on", f"{self._task.name}: retry_on= has no effect without retries=, "
                                       f"whose default is 0, so job {self.job} is not retried; set retries=")
@@ -382,7 +406,7 @@ class Attempt:
         if isinstance(error, Fatal):
             detail = str(error) or "the job raised dtss.Fatal"
         return Outcome(exit_code=1, detail=detail, trace=trace_of(error), is_signalled=_is_signalled(error),
-                       control=c.DTSS_CONTROL_FATAL if isinstance(error, Fatal) else 0, is_permanent=is_permanent)
+                       control=c.DTSS_CONTROL_FATAL if isinstance(cause, Fatal) else 0, is_permanent=is_permanent)
 
     def _check_wait(self, queue: Queue, job: int) -> None:
         """Raise Error if the awaited job or one of its dependencies needs a limit that this attempt holds."""

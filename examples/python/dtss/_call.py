@@ -139,6 +139,11 @@ def from_json(text: Optional[bytes]) -> Any:
     return None if text is None else json.loads(_zones.plain_json(text))
 
 
+def from_own_json(text: bytes) -> Any:
+    """A faster from_json() for UTF-8 that starts with its JSON, and has only white space after it."""
+    return _decoder.raw_decode(_zones.plain_json(text).decode())[0]
+
+
 class Shape:
     """
     Converts between the calls of a function and jobs. A job's payload maps parameter names to values, up to the last
@@ -173,6 +178,17 @@ class Shape:
     def tags(self) -> List[str]:
         """Return the tags of the calls that this version of the function submits, apart from unusual ones."""
         return self._tags[self._required:]
+
+    def takes_positional(self, count: int) -> bool:
+        """Whether a call with this many positional arguments is valid, and passes one to each first parameter."""
+        return self._ordinary and self._required <= count <= len(self.names)
+
+    def by_name(self, arguments: Tuple[Any, ...], named: Dict[str, Any]) -> Optional[Dict[str, Any]]:
+        """Return the arguments of a valid call of the first parameters in their order, or None for any other call."""
+        count = len(arguments) + len(named)
+        if not self.takes_positional(count) or list(named) != self.names[len(arguments):count]:
+            return None
+        return dict(zip(self.names, arguments), **named)
 
     def _bound(self, arguments: Tuple[Any, ...], named: Dict[str, Any]) -> inspect.BoundArguments:
         try:
@@ -492,9 +508,9 @@ class Shape:
             return f"{self._tags[-1]} does not accept the call: {error}"
         return None
 
-    def pack_result(self, value: Any) -> bytes:
+    def pack_result(self, value: Any, subject: str = "") -> bytes:
         """Return the bytes to store. Raise Unstorable if the value is too large, or shows that work is left undone."""
-        what, raw = f"the result of {self.name}", isinstance(self, RawShape)
+        what, raw = subject or f"the result of {self.name}", isinstance(self, RawShape)
         value = _numbers.scalars(value)
         try:
             text = to_result(value, what, DTSS_RESULT_LEN_MAX, raw)

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: MIT
 """The exceptions with which a job decides about its next attempt."""
 from datetime import timedelta
-from typing import Any, Union
+from typing import Any, Optional, Tuple, Union
 
 from . import _declared as c
 from ._exceptions import Error
@@ -41,6 +41,35 @@ class Snooze(Error):
     def __init__(self, seconds: Union[float, timedelta]) -> None:
         self.seconds = _seconds("Snooze(", seconds)
         super().__init__(f"snoozed for {self.seconds:g} s")
+
+
+class StepFailed(Error):
+    """
+    Raised by a step that has failed for good, in a durable job or if the step has retries=.
+
+    `step` is the name of the call, `error_type` is that of its exception's class, such as "ValueError" or
+    "shop.Declined", and `message` is the exception's text. They are the same when the job is replayed.
+    """
+
+    _original: Optional[Exception] = None  # A replay lacks the exception, so only the job's retry rules use it.
+
+    def __init__(self, step: str, error_type: str, message: str) -> None:
+        super().__init__(f"step {step} failed: {error_type}" + ("" if message == error_type else f": {message}"))
+        self.step, self.error_type, self.message = step, error_type, message
+
+    def __reduce__(self) -> Tuple[Any, ...]:
+        return type(self), (self.step, self.error_type, self.message)
+
+
+def original_of(error: BaseException) -> BaseException:
+    """Return the exception of the innermost step that has failed with this error in this run, or the error itself."""
+    while isinstance(error, StepFailed) and error._original is not None:
+        error = error._original
+    return error
+
+
+class Suspended(BaseException):
+    """Unwinds a durable job that has to wait. It is not a failure, and catching it does not keep the job running."""
 
 
 class SoftTimeout(Error):

@@ -11,8 +11,8 @@ import time
 from collections import deque
 from contextlib import closing
 from contextvars import ContextVar
-from typing import (TYPE_CHECKING, Any, Callable, Container, Coroutine, Dict, List, MutableSequence, Optional, Set,
-                    Tuple, cast)
+from typing import (TYPE_CHECKING, Any, Callable, Container, Coroutine, Dict, Iterator, List, MutableSequence,
+                    Optional, Sequence, Set, Tuple, cast)
 from weakref import WeakValueDictionary
 
 from . import _declared as c
@@ -22,6 +22,9 @@ from ._exceptions import Error, Refused, StopReason, because
 from ._info import STATES
 from ._inline_context import Loops, job_context
 from ._inline_schedules import InlineSchedules
+from ._inline_time import SKIPS_MAX, Parked, endless
+from ._inline_waits import History, InlineJournal
+from ._journal import Journal, Record
 from ._library import cut
 from ._native import Hub
 from ._records import Outcome, View, Work
@@ -59,13 +62,13 @@ class Backlog:
 class Run:
     """The outcome and the stored steps of one job."""
 
-    def __init__(self, id: int, queue: Queue, spec: Any) -> None:
+    def __init__(self, id: int, queue: Queue, spec: Any, history: History) -> None:
         self.id, self.queue, self.spec, self.labels = id, queue, spec, pairs_of(spec.labels, spec.label_count)
         self.created_ns, self.snoozes, self.failures = time.time_ns(), 0, 0
         self.progress: List[Tuple[int, int, bytes]] = []
         self.view = View("ready", False, "none", 0, "", reason="waiting_for_slot")
         self.result: Optional[bytes] = None
-        self.steps: Dict[str, bytes] = {}
+        self.history = history
         self.done: Set[str] = set()  # steps whose first kill is over
         self.killed, self.depth = False, 1
         self.warnings: Tuple[Tuple[str, str], ...] = ()  # as in an Outcome
@@ -76,6 +79,10 @@ class Run:
         self.after = after_of(spec)
         self.met: List[Dependency] = []  # those that an earlier try has met
         self.replacement: Optional[Run] = None  # its manual retry, even after that has been removed
+
+    @property
+    def steps(self) -> Dict[str, bytes]:
+        return {name: record.value for name, record in self.history.records.items()}
 
     @property
     def is_early(self) -> bool:
@@ -146,9 +153,12 @@ class InlineHub:
     """Stands in for a queue's Hub, and is the Host of its attempts. submitter() returns the caller's queue."""
 
     _name = "an inline queue"
+    skips_time = True
 
     def __init__(self, submitter: Callable[[], Queue]) -> None:
         self.hooks, self._submitter = True, submitter
+        self.skip_sleeps = True
+        self._parked = Parked(self._is_ready, self._resume)
         self._loops = Loops()
         self._started: List[Queue] = []  # Their start hooks have begun.
         self._ready: List[Queue] = []  # Their start hooks have finished.
@@ -174,12 +184,74 @@ class InlineHub:
         queue = self._submitter()
         for spec in specs:
             Hub.check(spec)
-        if submitter is not None and (parent := self._running.get(submitter.fence)) and parent.id == submitter.task:
+        if parent := self._parent(submitter):
+            if submitter.step and submitter.step.decode() in parent.history.requests:
+                return parent.history.requests[submitter.step.decode()]
             self._check_submitter(parent, submitter.detach, queue, specs)
         if self.hooks and queue not in self._ready:
             queue._for_inline(self._await_hooks)(queue)
         # Nested jobs share one stack, and unlike a comprehension, map() adds no frame to it.
-        return list(map(queue._for_inline(functools.partial(self._submit, queue)), specs))
+        ids = list(map(queue._for_inline(functools.partial(self._submit, queue)), specs))
+        if parent and submitter.step:
+            parent.history.requests[submitter.step.decode()] = ids
+        return ids
+
+    def _parent(self, submitter: Any) -> Optional[Run]:
+        """Return the job that a struct dtss_submitter names."""
+        parent = None if submitter is None else self._running.get(submitter.fence)
+        return parent if parent and parent.id == submitter.task else None
+
+    def _recipient(self, send: Any) -> Run:
+        if send.task_key is None:
+            return self._run(send.task).latest()
+        queue = self._submitter()
+        with self._lock:
+            found = [run for run in self._runs.values() if queue._has_store_of(run.queue)
+                     and (run.spec.key, run.spec.queue) == (send.task_key, send.queue)]
+        if not found:
+            raise Refused(c.DTSS_E_NOT_FOUND, f"no job has the key {send.task_key.decode()!r}")
+        return found[-1].latest()
+
+    def send(self, send: Any, submitter: Any) -> int:
+        """Store the message, and run the recipient if it can continue."""
+        run, parent = self._recipient(send), self._parent(submitter)
+        step = submitter.step.decode() if parent and submitter.step else None
+        key = None if send.key is None else send.key.decode()
+        if key in run.history.keys or (parent and step in parent.history.requests):
+            return run.id
+        if run.view.ended:
+            raise Refused(because(c.DTSS_E_STATE, "task_finished"), f"job {run.id} has already finished")
+        run.history.post(send.name.decode(), ctypes.string_at(send.value, send.value_len), key)
+        if parent and step:
+            parent.history.requests[step] = [run.id]
+        self._parked.wake()
+        return run.id
+
+    def _have_ended(self, ids: Sequence[int]) -> bool:
+        return all(id not in self._runs or self._run(id).latest(("succeeded",)).view.ended for id in ids)
+
+    def _is_ready(self, run: Run) -> bool:
+        """Whether a parked job can continue."""
+        return run.history.is_satisfied() if run.started_ns else self._have_ended([id for id, _ in run.after])
+
+    def _resume(self, run: Run) -> None:
+        run.queue._for_inline(self._continue)(run)
+
+    def _continue(self, run: Run) -> None:
+        run.depth, run.backlog = 1, Backlog()
+        run.after = self._dependencies(run)
+        self._start_outermost(run)
+
+    def skip_time(self, id: int, timeout: Optional[float]) -> bool:
+        """Let time pass until a parked job has ended, but no more than the timeout. Return False for any other job."""
+        run = self._run(id)
+        if run not in self._parked:
+            return False
+        self._parked.advance(timeout, lambda: run not in self._parked)
+        if timeout is None and run in self._parked:
+            raise Error(f"job {id} would never finish: {self.why(id)[0]}, and no sleep or timeout is left "
+                        "to skip; send the message before you wait for the result")
+        return run in self._parked or run.view.ended
 
     @staticmethod
     def _key(queue: Queue, spec: Any) -> Tuple[Any, ...]:
@@ -247,7 +319,7 @@ class InlineHub:
 
     def _add(self, queue: Queue, spec: Any) -> Run:
         with self._lock:
-            return self._runs.setdefault(id := next(self._ids), Run(id, queue, spec))
+            return self._runs.setdefault(id := next(self._ids), Run(id, queue, spec, History(self._have_ended)))
 
     def _dispatch(self, run: Run) -> None:
         attempt = current()
@@ -257,23 +329,35 @@ class InlineHub:
         if run.depth > DEPTH_MAX and (run.spec.delay_ms or run.is_early):
             raise Error(f"delayed inline jobs cannot submit each other more than {DEPTH_MAX} levels deep")
         run.after = self._dependencies(run)
-        unfinished = [self._run(id) for id, _ in run.after if not self._run(id).view.ended]
+        unfinished = [self._run(id) for id, _ in run.after
+                      if not self._run(id).view.ended and self._run(id) not in self._parked]
         if not all(each in run.backlog.waiting for each in unfinished):
             raise Error("an inline job cannot depend on a job that is still running, such as the one that submits it")
         run.backlog.submitted += 1
         if run.depth > DEPTH_MAX or unfinished:
             run.backlog.waiting.append(run)
-            return
+        elif parent is None:
+            self._start_outermost(run)
+            self._parked.wake()
+        else:
+            self._start(run, run.queue, run.spec)
+            self._keep(run)
+
+    def _start_outermost(self, run: Run) -> None:
+        backlog = run.backlog
         try:
             self._start(run, run.queue, run.spec)
-            if parent is None:
-                self._drain(run.backlog)
+            self._drain(backlog)
         finally:
-            while parent is None and run.backlog.waiting:
-                self.runs.append(dropped := run.backlog.waiting.popleft())
+            while backlog.waiting:
+                self.runs.append(dropped := backlog.waiting.popleft())
                 dropped.finish(CANCELLED)
-            if run.view.ended:
-                self.runs.append(run)
+            self._keep(run)
+
+    def _keep(self, run: Run) -> None:
+        """A job that has ended exists while it is in `runs`."""
+        if run.view.ended:
+            self.runs.append(run)
 
     def _drain(self, backlog: Backlog) -> None:
         """Run the jobs that were too deep. Each of them starts a new stack."""
@@ -289,7 +373,7 @@ class InlineHub:
     def _start_waiting(self, run: Run) -> None:
         if not run.view.ended:  # It may have been cancelled.
             self._start(run, run.queue, run.spec)
-        self.runs.append(run)
+        self._keep(run)
 
     def _dependency(self, id: int, when: str) -> int:
         """A retry replaces a dependency that has neither succeeded nor met its condition."""
@@ -303,24 +387,35 @@ class InlineHub:
         return [self._run(id) for id, when in after if when not in ("any", CONDITIONS.get(self._run(id).view.state))]
 
     def _start(self, run: Run, queue: Queue, spec: Any) -> None:
+        if any(self._run(id) in self._parked for id, _ in run.after):
+            run.view = View("blocked", False, "none", 0, "", reason="waiting_for_dependency")
+            self._parked.add(run)
+            return
         if obstacles := self._obstacles(run.after):
             run.finish(View("skipped", True, "dependency", 0, "", reason="dependency",
                             culprit=obstacles[0].view.culprit or obstacles[0].id))
             return
-        task, attempt = queue.tasks[spec.name.decode()], 1
+        task, attempt = queue.tasks[spec.name.decode()], max(1, run.view.attempts)
         work = Work(run.id, run.id, 1, task.name, ctypes.string_at(spec.payload, spec.payload_len),
                     queue=spec.queue.decode(), tags=tuple(texts_of(spec.tags, spec.tag_count)),
                     headers=tuple(pairs_of(spec.headers, spec.header_count).items()), allow=spec.allow,
                     is_strict=bool(spec.strict), attempts_max=spec.retry.attempts_max,
                     schedule=run.labels.get("schedule", ""), scheduled=run.labels.get("slot", ""))
+        skips = itertools.count()
         while True:
             run.killed, fence = False, next(self._fences)
+            if run.snoozes:
+                work = work._replace(history=c.DTSS_HISTORY_CONTINUED)
             self._running[fence] = run
             run.view, run.started_ns = View("running", False, "none", attempt, ""), time.time_ns()
             outcome = InlineAttempt(self, task, work._replace(fence=fence, attempt=attempt))._run(self._drive)
             if run.is_cancelled:
                 run.finish(CANCELLED._replace(attempts=attempt))
                 return
+            if outcome.control == c.DTSS_CONTROL_SUSPEND:
+                if self._suspend(run, skips):
+                    return
+                continue
             if outcome.control == c.DTSS_CONTROL_SNOOZE:
                 run.snoozes += 1
                 if run.snoozes < SNOOZES_MAX:
@@ -333,6 +428,22 @@ class InlineHub:
                 run.settle(outcome)
                 return
             attempt += 1
+
+    def _suspend(self, run: Run, skips: Iterator[int]) -> bool:
+        """Park the job and return True, unless it can continue at once or only sleeps."""
+        history = run.history
+        run.snoozes += 1
+        if history.is_satisfied():
+            return False
+        if self.skip_sleeps and history.reason() == "sleeping":
+            if next(skips) == SKIPS_MAX:
+                run.finish(CANCELLED)
+                raise endless(run)
+            history.now_ms += history.next_deadline_ms() or 0
+            return False
+        run.view = View("delayed", False, "none", run.view.attempts, "", reason=history.reason())
+        self._parked.add(run)
+        return True
 
     def _drive(self, coroutine: Coroutine[Any, Any, Any], job: int, stopping: Callable[[], bool]) -> Any:
         return self._loops.drive(coroutine, job, stopping, self._run(job).depth == 1 if job else False)
@@ -348,7 +459,7 @@ class InlineHub:
         return run
 
     def task(self, id: int, wait_ms: int = 0) -> View:
-        if wait_ms and not self._run(id).view.ended:
+        if wait_ms and not self._run(id).view.ended and self._run(id) not in self._parked:
             time.sleep(wait_ms / 1000)  # Another thread is running the job.
         return self._run(id).view._replace(id=id)
 
@@ -358,11 +469,16 @@ class InlineHub:
         return self._run(id).result
 
     def why(self, id: int) -> Tuple[str, str]:
-        return f"the task has ended: {self._run(id).view.state}", ""
+        run = self._run(id)
+        if run in self._parked:
+            return "it is " + (run.history.describe() if run.started_ns else "waiting for its dependencies"), ""
+        return f"the task has ended: {run.view.state}", ""
 
     def wait_conflict(self, id: int, waiter: int, fence: int) -> str:
         """A job at the greatest depth can still wait for one that it has submitted, which then runs at once."""
         run = self._run(id)
+        if run in self._parked:  # The caller's timeout has passed.
+            return ""
         is_ready = run in run.backlog.waiting and all(self._run(each).view.ended for each, _ in run.after)
         if is_ready and self._running[fence].depth <= DEPTH_MAX:
             run.backlog.waiting.remove(run)
@@ -378,7 +494,10 @@ class InlineHub:
         if run.view.state == "running":
             run.is_cancelled = True
         elif not run.view.ended:
-            run.finish(CANCELLED)
+            run.finish(CANCELLED._replace(attempts=run.view.attempts))
+            if self._parked.take(run):
+                self._keep(run)
+                self._parked.wake()
         else:  # A scheduler would refuse, but there the job might still be waiting, so the call must not fail here.
             log.warning("dtss: job %d cannot be cancelled, because %s has already finished it", id, self._name)
 
@@ -435,8 +554,10 @@ class InlineHub:
         new = self._add(run.queue, run.spec)
         new.not_before_ns = 0
         new.names |= run.names
-        if run.view.state != "succeeded":
-            new.steps, new.done = dict(run.steps), set(run.done)
+        if run.view.state == "succeeded":
+            new.history = run.history.for_repetition()
+        else:
+            new.history, new.done = run.history, set(run.done)
         new.after, new.met = ([], run.after + run.met) if run.started_ns else (run.after, run.met)
         run.view, run.replacement = run.view._replace(retried_by=new.id), new
         self._dispatch(new)
@@ -459,12 +580,12 @@ class InlineHub:
         states = [run.view.state for run in list(self.runs) if run.labels.get("group") == name]
         return [len(states)] + [states.count(c.STATES[state]) for state in range(1, len(c.STATES))]
 
-    def steps(self, work: Work) -> List[Tuple[str, bytes]]:
-        return list(self._run(work.task).steps.items())
+    def journal(self, work: Work) -> Journal:
+        run = self._run(work.task)
+        return InlineJournal(run.history, functools.partial(self._store, run))
 
-    def record(self, work: Work, steps: List[Tuple[str, bytes]], offset: int) -> int:
-        self._run(work.task).steps.update(steps[-1:])
-        return offset
+    def _store(self, run: Run, records: Sequence[Record]) -> None:
+        run.history.store(records)
 
     def connection(self) -> Hub:
         return cast(Hub, self)

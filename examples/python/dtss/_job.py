@@ -11,18 +11,22 @@ from typing import (TYPE_CHECKING, Any, Callable, Generator, Generic, Iterable, 
                     Set, Tuple, Type, Union, cast)
 
 from . import _declared as c
-from . import _info, _loop, _options, _packed, _read_ahead, _results
+from . import _children, _info, _loop, _options, _packed, _read_ahead, _results
 from ._annotations import is_model, parts_of
 from ._attempt import current, log, running, waiter
 from ._call import Shape, from_json
 from ._exceptions import NOT_FOUND, Error, Refused, Stopped, because, lacks_cell
 from ._info import Eta, JobInfo
 from ._interrupt import aside, deadline, time_left
+from ._journal import Record
 from ._native import OVERRUN_S, PATIENCE_S
 from ._packed import Form, form_of
 from ._postgres import Lookup, Row
 from ._records import View, tag_prefix
+from ._replay import durable_replay, require_step
+from ._requests import Request, refuse_transaction
 from ._safe_points import checkpoint, interruptible
+from ._send import Send
 from ._system import CAN_FORK
 from ._typing import R, T, Duration
 from ._warnings import relayed, warn
@@ -81,14 +85,14 @@ class Job(Generic[R]):
     If the job did not succeed and `dtss retry` has replaced it, the handle follows the new job; `id` stays the same.
     """
 
-    __slots__ = ("queue", "_id", "_raw", "_keyed", "_seen", "_shape", "_ref", "_unique", "_has_retried")
+    __slots__ = ("queue", "_id", "_raw", "_keyed", "_seen", "_shape", "_ref", "_unique", "_has_retried", "_address")
 
     def __init__(self, queue: Queue, id: Union[int, Callable[[], Optional[int]]], raw: bool = False,
                  keyed: bool = False, shape: Optional[Shape] = None, unique: bool = False) -> None:
         """Use Task.submit() or Queue.job() instead. With tx=, `id` is a function that polls for the job's ID."""
         self.queue, self._id, self._raw, self._keyed, self._shape = queue, id, raw, keyed, shape
         self._ref = id.ref if isinstance(id, Row) else None
-        self._unique = unique
+        self._unique, self._address = unique, id  # Unlike _id, the address stays as it was given.
         self._seen: Tuple[int, int, object] = (0, 0, None)  # The ID, creation time and session of the last lookup.
         self._has_retried = False
 
@@ -153,12 +157,38 @@ class Job(Generic[R]):
         """Estimate when the job starts and finishes, like `dtss eta`."""
         return _info.eta_of(*self.queue._hub.eta(self._view().id))
 
+    def send(self, name: str, value: Any = None, *, key: Optional[str] = None, tx: Any = None) -> None:
+        """
+        Send a message that the job reads with dtss.receive(name), and return once it is stored.
+
+        The value is encoded like a result, in at most 64 KiB. A repeated send with the same `key` adds nothing. If the
+        job has finished, this raises Refused with the reason "task_finished". `tx` is as for Task.submit().
+        """
+        Send(self, name, value, key).perform(tx)
+
+    async def asend(self, name: str, value: Any = None, *, key: Optional[str] = None, tx: Any = None) -> None:
+        """Like send(), for use in asyncio code. tx= can also be an async session or connection."""
+        await Send(self, name, value, key).aperform(tx)
+
+    def _cancellation(self) -> Optional[Request]:
+        """Return the request if a durable job cancels this one outside its steps."""
+        def execute(step: str) -> Record:
+            self._cancel(self._view().id)
+            return Record(step)
+
+        refuse_transaction("a cancellation", None)
+        replay = durable_replay()
+        return Request(replay, f"cancelling {self}", "#cancel", self.ref, True, execute) if replay else None
+
     def cancel(self) -> None:
         """
         Cancel the job. If it is running, current().stopping becomes true inside its function.
 
         Inside Django's atomic(), the job is cancelled when the transaction commits.
         """
+        if request := self._cancellation():
+            request.perform()
+            return
         view = self._view()
         if view.ended or not self.queue._defer_to_commit(self._cancel_after_commit):
             self._cancel(view.id)
@@ -184,7 +214,10 @@ class Job(Generic[R]):
 
     async def acancel(self) -> None:
         """Like cancel(), for use in asyncio code."""
-        await self.queue._submit_aside(self.cancel)
+        if request := self._cancellation():
+            await request.aperform(self.queue)
+        else:
+            await self.queue._submit_aside(self.cancel)
 
     def retry(self) -> Job[R]:
         """
@@ -192,6 +225,7 @@ class Job(Generic[R]):
 
         If the job did not succeed, and a retry from another handle has since succeeded, this raises Refused.
         """
+        require_step("retry()")
         view = self._view()
         if not view.ended:
             advice = "; promote() ends its delay or backoff" if view.state == "delayed" else ""
@@ -212,6 +246,7 @@ class Job(Generic[R]):
 
         Raises Refused if the job has not finished, or if a dependent still needs it. Its idempotency key stays in use.
         """
+        require_step("remove()")
         id = self.id
         with self.queue._bounded_hub() as hub:
             self._latest(id, until=time.monotonic() + time_left(self.queue.submit_timeout))  # checks the store
@@ -228,6 +263,7 @@ class Job(Generic[R]):
 
     def promote(self) -> None:
         """End the job's delay or backoff, like `dtss promote`. Raises Refused if the job is not delayed."""
+        require_step("promote()")
         view = self._view()
         try:
             self.queue._hub.promote(view.id)
@@ -254,6 +290,7 @@ class Job(Generic[R]):
         Wait for the job to finish and return its function's return value. You can call this more than once.
 
         Raises Failed if the job did not succeed, and TimeoutError if it has not finished after `timeout` seconds.
+        A durable job is suspended while it waits.
         """
         return self._result(self._warn(self._finished(_options.seconds(timeout))))
 
@@ -272,10 +309,14 @@ class Job(Generic[R]):
         return view
 
     def _finished(self, timeout: Optional[float]) -> View:
+        if replay := durable_replay():
+            return _children.views(replay, [self], timeout, "result()", "job")[0]
         until = None if timeout is None else time.monotonic() + timeout
         attempt = waiter()  # A job must lend its slot before it waits.
         wait_s = 0 if attempt else WAIT_S if timeout is None else min(timeout, WAIT_S)
         view = self._poll(self._resolve(timeout), None, until, timeout, wait_s, with_result=True)
+        if not view.ended and self.queue._skip_time(view.id, timeout):
+            view, until = self._latest(view.id), until and time.monotonic()
         while not view.ended:
             if attempt and not view.down_since:
                 attempt._check_wait(self.queue, view.id)
@@ -332,7 +373,12 @@ class Job(Generic[R]):
 
     async def _wait(self) -> R:
         import asyncio
+        if replay := durable_replay():
+            return self._result((await _children.aviews(replay, [self], None, "result()", "job"))[0])
         view, attempt = await _aside(lambda: self._poll(self.id, None)), waiter()
+        if not view.ended and self.queue._runs_inline():
+            await self.queue._submit_aside(lambda: self.queue._skip_time(view.id, None))
+            view = self._latest(view.id)
         while not view.ended:
             async with AsyncExitStack() as stack:
                 if attempt:
@@ -458,6 +504,7 @@ class Jobs(List[Job[R]]):
 
     def follow(self, pause: Duration = 0.2) -> Iterator[Progress]:
         """Yield the progress now and after each change until all jobs have finished. Poll every `pause` seconds."""
+        require_step("follow()")
         last, left = self.progress(), self[::-1] if waiter() else []
         yield last
         while last.done < last.total:
@@ -479,6 +526,19 @@ class Jobs(List[Job[R]]):
 
     def results(self, timeout: Optional[Duration] = None) -> List[R]:
         """Wait up to `timeout` seconds in total and return all results in order. Raises like Job.result()."""
+        if replay := durable_replay():
+            views = _children.views(replay, self, timeout, "results()", "jobs")
+            return [job._result(view) for job, view in zip(self, views)]
         until = None if timeout is None else time.monotonic() + _options.seconds(timeout)
         with _read_ahead.of_jobs(self):
             return [job.result(until and max(0.001, until - time.monotonic())) for job in self]
+
+    def __await__(self) -> Generator[Any, None, List[R]]:
+        """Like results(), for use in asyncio code."""
+        return self._wait().__await__()
+
+    async def _wait(self) -> List[R]:
+        if replay := durable_replay():
+            views = await _children.aviews(replay, self, None, "results()", "jobs")
+            return [job._result(view) for job, view in zip(self, views)]
+        return [await job for job in self]

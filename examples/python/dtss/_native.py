@@ -12,6 +12,7 @@ from . import _declared as c
 from ._access import Files, is_remote, uses_tls
 from ._exceptions import Refused, Unavailable, _ok, _refused, _with_reason
 from ._interrupt import deadline, interruptibly, time_left, under_gevent
+from ._journal import HubJournal, Journal
 from ._library import _brief, _here, _lib, cut, message_buffer, strings
 from ._records import FACTS, SUCCEEDED, Outcome, View, Work, _detailed_view, _result_of, _success_view, _work, view_of
 from ._system import advice_for_missing, lacks_dtssd
@@ -208,6 +209,23 @@ class Hub:
         _ok(code, message)
         _warn(warnings)
         return list(ids)
+
+    def send(self, send: Any, submitter: Any) -> int:
+        """Return the ID of the recipient. The deadline is as for submit()."""
+        left, result, message = time_left(c.DTSS_DURATION_MS_MAX / 1000), c.dtss_send_result(), message_buffer()
+        unknown = "the message may have been delivered, so repeat the call only if it has a key"
+        try:
+            with deadline(time.monotonic() + left + OVERRUN_S if self._linked else None):
+                _ok(self._ask(_lib.hub_send, send, submitter, int(left * 1000) + 1, result, message), message)
+        except TimeoutError:
+            raise Unavailable(self._path, maybe_accepted=True, outcome=unknown) from None
+        except Refused as error:
+            if error._from_cell or error.code not in (c.DTSS_E_NOT_LEADER, c.DTSS_E_UNKNOWN) or not self._linked:
+                raise
+            is_unknown = error.code == c.DTSS_E_UNKNOWN
+            raise Unavailable(self._path, self.link_problem(), is_unknown,
+                              outcome=unknown if is_unknown else "the message was not sent") from None
+        return int(result.task)
 
     @staticmethod
     def check(spec: Any) -> None:
@@ -474,14 +492,5 @@ class Hub:
         names = None if tags is None else strings(tags)
         _ok(_lib.hub_slots(self._hub, slots, names, len(tags or ()), retiring))
 
-    def steps(self, work: Work) -> List[Tuple[str, bytes]]:
-        return [(step.name, step.payload) for step in self._list(_lib.hub_steps, work.task, work.fence)]
-
-    def record(self, work: Work, steps: List[Tuple[str, bytes]], offset: int) -> int:
-        """Return the offset for the next call."""
-        end, array = ctypes.c_uint64(offset), (c.dtss_step * len(steps))()
-        for entry, (name, value) in zip(array, steps):
-            entry.name, entry.value_len = name.encode(), len(value)
-            entry.value = ctypes.cast(ctypes.create_string_buffer(value), ctypes.c_void_p)
-        _ok(self._ask(_lib.hub_record, work.task, work.fence, array, len(steps), ctypes.byref(end)))
-        return end.value
+    def journal(self, work: Work) -> Journal:
+        return HubJournal(self, work)

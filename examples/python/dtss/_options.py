@@ -268,7 +268,7 @@ class Options(NamedTuple):
                 values[other] = self._field_defaults[other]
                 computed.pop(other, None)
         for name, value in changes.items():
-            if name in ("retry_on", "soft_timeout"):
+            if name in ("retry_on", "soft_timeout", "durable"):
                 raise TypeError(f"{name}: the worker's code decides this, so pass it to @q.task")
             if name not in CHECKS:
                 hint = f"use {CELERY[name]}=" if name in CELERY else f"the options are {', '.join(CHECKS)}"

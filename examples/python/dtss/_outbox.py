@@ -49,6 +49,7 @@ class _Table:
 
     def __init__(self, registration: Dict[str, str]) -> None:
         self.schema = registration["read_only_sql"].split(";")
+        self.takes_messages = bool(registration.get("sends"))
         self.inserts, self.pruned_at = 0, time.monotonic()
         self.has_reported_held = False
 
@@ -118,7 +119,7 @@ class Outboxes:
                             f"sqlite3.Connection, not {type(tx).__name__}")
         with closing(tx.cursor()) as cursor:
             cursor.row_factory = None
-            file, ref = os.fsdecode(cursor.execute("PRAGMA database_list").fetchall()[0][2]), os.urandom(16)
+            file, ref = _file_of(tx), os.urandom(16)
             if not file:
                 raise BadTransaction("the scheduler cannot read an in-memory database; connect to a database file")
             registration = self._register(file)
@@ -131,6 +132,17 @@ class Outboxes:
             cursor.execute("INSERT INTO dtss_outbox(task, payload, ref) VALUES (?, ?, ?)", (task, payload, ref))
             return Row(functools.partial(self._job_id, tx, file, cursor.lastrowid, ref), lambda: f"row-{ref.hex()}",
                        functools.partial(self._ref_in, file, cursor.lastrowid, ref))
+
+    def insert_message(self, tx: Any, send: str, value: bytes) -> None:
+        """An older scheduler would reject the row of a message only after the commit."""
+        if self.store and not is_postgres(tx) and isinstance(tx, _sqlite().Connection) and (file := _file_of(tx)):
+            if file not in self._tables:
+                registration = self._register(file)
+                self._tables[file].report_held(file, registration)
+            if not self._tables[file].takes_messages:
+                del self._tables[file]
+                raise BadTransaction("this scheduler cannot send messages from a transaction; upgrade it first")
+        self.insert(tx, send, value)
 
     def _ref_in(self, file: str, row: int, ref: bytes, tx: Any) -> Optional[str]:
         """A row of another file or of another open transaction is not visible, and neither is one after a rollback."""
@@ -346,6 +358,12 @@ class Outboxes:
 
 def _sqlite() -> Any:
     return _deferred.load("sqlite3")
+
+
+def _file_of(tx: sqlite3.Connection) -> str:
+    with closing(tx.cursor()) as cursor:
+        cursor.row_factory = None
+        return os.fsdecode(cursor.execute("PRAGMA database_list").fetchall()[0][2])
 
 
 def _select(file: str, sql: str, *values: Any) -> Any:

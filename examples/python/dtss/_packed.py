@@ -30,6 +30,7 @@ _TRAILER = re.compile(rb"\r([ \t]+)\r")
 _STAMP, _SWAP_BITS = re.compile(rb"\n([ \t]{48})\r"), bytes.maketrans(b"01 \t", b" \t01")
 _BASE64 = re.compile(rb'(?<!\\)"((?:[A-Za-z0-9+/=]{4})+)"')
 _BLANKS, _DIGEST_LEN = b" \t\r\n", 16  # Each blank of a digest holds two bits.
+_AS_BLANKS = bytes(_BLANKS[byte % len(_BLANKS)] for byte in range(256))
 
 
 class Form(enum.Enum):
@@ -127,6 +128,24 @@ def unpack_step(value: bytes) -> StepValue:
     return StepValue(text, value.startswith(b"\t"), is_typed, digests[:_DIGEST_LEN], digests[_DIGEST_LEN:])
 
 
+def is_transactional_step(value: bytes) -> bool:
+    return value[:1] == b"\t"
+
+
+def is_plain_step(value: bytes) -> bool:
+    """Whether the value starts with its JSON."""
+    return value[:1] not in b"\t\n"
+
+
+def has_digests(value: bytes) -> bool:
+    return value[-1:] in _BLANKS and value != b""
+
+
+def arguments_digest(value: bytes, full_name: bytes) -> Optional[bytes]:
+    """Return the digest of the arguments if the value ends with this digest of a full name."""
+    return value[-2 * _DIGEST_LEN:-_DIGEST_LEN] if value.endswith(full_name) else None
+
+
 def typed_step_prefix(data: Any = None, stamps: Iterable[int] = ()) -> bytes:
     """Return the white space that must precede the JSON of a result that the return annotation restores."""
     return b"\n" + suffix_for(data, stamps=stamps)
@@ -137,7 +156,7 @@ def transactional_step(value: bytes) -> bytes:
 
 
 def step_digest(text: str) -> bytes:
-    return bytes(_BLANKS[byte % len(_BLANKS)] for byte in hashlib.sha256(text.encode()).digest()[:_DIGEST_LEN])
+    return hashlib.sha256(text.encode()).digest()[:_DIGEST_LEN].translate(_AS_BLANKS)
 
 
 def worker_tags(takes: Optional[str], prefetch: Optional[int], preferred: Iterable[int]) -> List[str]:

@@ -207,7 +207,8 @@ class SqlOutbox:
             _require_transaction(tx)
             self._check_store(identity, database)
             ref, = _first_row(tx, f"SELECT {self._schema}.submit(%s::jsonb, %s::bytea)::text", task, payload)
-        self._queues.add(json.loads(task)["queue"])
+        if queue := json.loads(task).get("queue"):  # A message has none.
+            self._queues.add(queue)
         key = tx.info.dsn if hasattr(tx.info, "dsn") else tx.dsn, role
         reader = self._readers.get(key) or self._readers.setdefault(key, _Reader(tx, role))
         return Row(functools.partial(self._job_id, reader, ref), lambda: f"row-{uuid.UUID(ref).hex}",

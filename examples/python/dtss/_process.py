@@ -85,6 +85,8 @@ def _is_in_job(frame: Any) -> bool:
 class Child:
     """The code that runs in the child process. It is the Host of its attempts, and forwards their calls."""
 
+    skips_time = False
+
     def __init__(self, worker: Worker, channel: Connection, stop: mmap.mmap, overdue: mmap.mmap,
                  output: Output) -> None:
         self.queue, self.channel, self.stop, self.overdue = worker.queue, channel, stop, overdue

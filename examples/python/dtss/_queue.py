@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import functools
 import itertools
+import json
 import os
 import threading
 import time
@@ -14,7 +15,8 @@ from typing import (TYPE_CHECKING, Any, Callable, Coroutine, Counter, Dict, Iter
                     Optional, Sequence, Tuple, TypeVar, Union, cast, overload)
 
 from . import _declared as c
-from . import _container, _info, _inputs, _limits, _options, _schedule, _steps, _stored_schedules, _submitter
+from . import (_children, _container, _durable, _info, _inputs, _limits, _options, _requests, _schedule, _step_calls,
+               _steps, _stored_schedules, _submitter)
 from ._access import MEMORY, Files, is_remote, store_of, uses_tls
 from ._attempt import current, log, waiter
 from ._call import RawShape, Shape, is_interactive, name_of
@@ -32,10 +34,13 @@ from ._native import PATIENCE_S, Hub
 from ._options import Options
 from ._outbox import Outboxes
 from ._postgres import REF, REF_LABEL, Lookup, Row, Uncommitted, is_postgres
+from ._replay import durable_replay, require_step
 from ._row_check import check_row
 from ._run import declare, work
+from ._send import ByKey, Send
 from ._spec import Packed, as_json, base_spec, payload_of, use_start_times
 from ._sqlalchemy import unwrap_sqlalchemy
+from ._step_tries import Policy
 from ._stored_schedules import ScheduleInfo
 from ._task import AsyncTask, Task
 from ._typing import P, R, Duration, Exceptions
@@ -184,9 +189,10 @@ class Queue:
                 unavailable.code = error.code
                 raise unavailable from None
 
-    def _submit(self, made: Any, detach: bool = False, is_committed: bool = False) -> List[int]:
+    def _submit(self, made: Any, detach: bool = False, is_committed: bool = False,
+                step: Optional[str] = None) -> List[int]:
         with self._submit_deadline():
-            return _submitter.submit(self, self._hub_to_submit(), made, detach, is_committed)
+            return _submitter.submit(self, self._hub_to_submit(), made, detach, is_committed, step)
 
     def _link(self, name: str, call: Packed, ref_of: Callable[[Any], Optional[str]]) -> Tuple[Packed, List[str]]:
         if not call.options.after and call.options.when == "succeeded":
@@ -214,6 +220,20 @@ class Queue:
                 use_start_times(made)
             self._outboxes.check_cell(spec)
             return self._outboxes.insert(tx, as_json(spec, getattr(made, "refs", ())), payload_of(spec))
+
+    def _insert_message(self, tx: Any, send: Send) -> None:
+        with self._submit_deadline():
+            if not (is_postgres(tx) and is_remote(self.path)):  # A PostgreSQL store needs no running scheduler.
+                self._hub_to_submit("the message was not sent")
+            self._outboxes.insert_message(tx, send.row(tx), send.value)
+
+    def _runs_inline(self) -> bool:
+        """Whether the queue is inline, or the fixture dtss_inline has replaced its scheduler."""
+        return not isinstance(self._hub, Hub)
+
+    def _skip_time(self, job: int, timeout: Optional[float]) -> bool:
+        """The caller is about to wait for a job. Return True if that time has passed at once for inline jobs."""
+        return self._runs_inline() and cast(InlineHub, self._hub).skip_time(job, timeout)
 
     def _defer_to_commit(self, action: Callable[[], None]) -> bool:
         """Return True if the caller's transaction will run the action after its commit. Only dtss.django knows one."""
@@ -262,12 +282,13 @@ class Queue:
     def task(self, function: Callable[P, R]) -> Task[P, R]: ...  # type: ignore[misc]
 
     @overload
-    def task(self, *, name: Optional[str] = None, raw: bool = False, remote: bool = False,
+    def task(self, *, name: Optional[str] = None, raw: bool = False, remote: bool = False, durable: bool = False,
              retry_on: Exceptions = BaseException, soft_timeout: Optional[Duration] = None,
              backoff_max: Optional[Duration] = ..., backoff_factor: float = ..., **options: Any) -> _Decorator: ...
 
     def task(self, function: Any = None, *, name: Optional[str] = None, raw: bool = False, remote: bool = False,
-             retry_on: Exceptions = BaseException, soft_timeout: Optional[Duration] = None, **options: Any) -> Any:
+             durable: bool = False, retry_on: Exceptions = BaseException, soft_timeout: Optional[Duration] = None,
+             **options: Any) -> Any:
         """
         Register a function as a task. Use it as a decorator: @q.task or @q.task(retries=3).
 
@@ -282,13 +303,15 @@ class Queue:
             soft_timeout
                       seconds after which dtss.SoftTimeout is raised in the function; requires work(processes=N)
             priority  jobs with a higher priority run first (default: the queue's default, or 0)
+            durable   the job is suspended while it sleeps or waits for a message or a result, and resumes by running
+                      the function again, without repeating its steps; see dtss_durable(7) (default: False)
             raw       the function takes and returns bytes instead of JSON values (default: False)
             remote    another program runs the task, so this queue's workers do not (default: False)
 
         All options of Task.options() are accepted too.
         """
         if function is None:
-            return functools.partial(self.task, name=name, raw=raw, remote=remote, retry_on=retry_on,
+            return functools.partial(self.task, name=name, raw=raw, remote=remote, durable=durable, retry_on=retry_on,
                                      soft_timeout=soft_timeout, **options)
         shape = (RawShape if raw else Shape)(name or name_of(function), function)
         if "tx" in shape.signature.parameters:
@@ -297,6 +320,9 @@ class Queue:
             require_async(shape.name, function)
         chosen = Options(strict=self.strict).changed(options, shape.names)
         task = Task(self, function, shape, chosen, _options.exception_types(retry_on))
+        task._is_durable = _options._flag("durable", durable)
+        if durable:
+            _durable.check_options(task.name, chosen)
         soft_limit = _options.soft_timeout(soft_timeout, chosen.timeout, function)
         task._soft_timeout = None if self._ignores_timeouts else soft_limit
         task._needs_retries = retry_on is not BaseException and "retries" not in options
@@ -403,6 +429,7 @@ class Queue:
 
     def run_schedule(self, name: str) -> Job[Any]:
         """Submit the job of a schedule now, even if the schedule is paused, and return the job."""
+        require_step("run_schedule()")
         return _stored_schedules.run(self, name)
 
     def declare_schedules(self) -> None:
@@ -431,26 +458,31 @@ class Queue:
     def step(self, function: F) -> F: ...
 
     @overload
-    def step(self, *, name: Optional[str] = None, key: _steps.Key = None, strict: bool = False) -> Callable[[F], F]: ...
+    def step(self, *, name: Optional[str] = None, key: _steps.Key = None, strict: bool = False,
+             retries: Optional[int] = None, backoff: Duration = ...) -> Callable[[F], F]: ...
 
     def step(self, function: Any = None, *, name: Optional[str] = None, key: _steps.Key = None,
-             strict: bool = False) -> Any:
+             strict: bool = False, retries: Optional[int] = None, backoff: Optional[Duration] = None) -> Any:
         """
         Make a function a step of the tasks that call it. Use it as a decorator: @q.step or @q.step(key="user").
 
-        The step's return value (JSON, at most 4 KiB) is stored. When the job is retried, a completed step returns the
-        stored value and does not run again. Outside a job, the function is called normally. Inside Django's
+        The step's return value (JSON, at most 2 MiB) is stored. When the job is retried or resumed, a completed step
+        returns the stored value and does not run again. Outside a job, the function is called normally. Inside Django's
         atomic(), the value is stored when the transaction commits. With SQLAlchemy, the step must commit its changes.
+
+        In a durable job, or with `retries`, the step's last exception is raised as dtss.StepFailed.
 
         Options:
             name    identifies the step (default: the function's module and name)
             key     identifies a call: the name of a parameter, True for all arguments, or a function that takes the
                     step's arguments (default: calls are matched by all their arguments and their order)
             strict  raise dtss.Error, instead of warning, if a call cannot be recorded because its thread has no job
+            retries number of further tries after an exception (default: 0)
+            backoff seconds before the second try; it doubles with each try, up to 5 minutes (default: 1)
         """
         if function is None:
-            return functools.partial(self.step, name=name, key=key, strict=strict)
-        return _steps.decorate(_steps.Step(function, name, key, strict, self._steps))
+            return functools.partial(self.step, name=name, key=key, strict=strict, retries=retries, backoff=backoff)
+        return _step_calls.decorate(_steps.Step(function, name, key, strict, Policy.of(retries, backoff), self._steps))
 
     def submit_container(self, image: str, command: Sequence[str] = (), *, name: str = "", pull: str = "missing",
                          network: Optional[str] = None, volumes: Sequence[str] = (), entrypoint: Optional[str] = None,
@@ -470,6 +502,7 @@ class Queue:
         if None in [*chosen.debounce, *([] if name else [*chosen.concurrency, *chosen.rate])]:
             raise Error('a limit of a container job needs a key, such as concurrency={"db": 3} or debounce={"site": 5}')
         chosen = self._before_submit(_options.text("name", name), (), {}, chosen)[2]
+        _requests.refuse_transaction("submit_container()", chosen.tx)
         tx = self._transaction(chosen.tx)
         call, refs = self._link(name, Packed("", b"", chosen), functools.partial(Queue._ref_of, self, tx))
         spec = base_spec(name, self.name, call.options, None)
@@ -481,12 +514,28 @@ class Queue:
             raise Error("no agent can reach an in-memory queue; pass a file path or a dtss:// URL to dtss.open()")
         made: Any = (c.dtss_task_spec * 1)(spec)
         made.refs = refs
+        is_keyed = chosen.key is not None and not chosen.unique
+        if replay := durable_replay():
+            described = call._replace(payload=json.dumps([image, list(command), entrypoint, dict(env or {})]).encode())
+            request = _children.submission(replay, self, name or "a container", [described], chosen.key is not None,
+                                           lambda step: (self._submit(made, chosen.detach, step=step), ""))
+            return Job(self, request.perform().jobs[0], True, is_keyed)
         if tx is None:
-            return Job(self, self._submit(made, chosen.detach)[0], True, chosen.key is not None and not chosen.unique)
+            return Job(self, self._submit(made, chosen.detach)[0], True, is_keyed)
         return Job(self, self._insert(tx, made, lambda: self._submit(made, is_committed=True)), True)
 
-    def job(self, id: Union[int, str], *, raw: bool = False) -> Job[Any]:
-        """Return a handle for the job with this ID or Job.ref. With raw=True, its result is returned as bytes."""
+    def job(self, id: Union[int, str, None] = None, *, key: Optional[str] = None, queue: Optional[str] = None,
+            raw: bool = False) -> Job[Any]:
+        """
+        Return a handle for the job with this ID or Job.ref. With raw=True, its result is returned as bytes.
+
+        Instead of `id`, pass the `key` that the job was submitted with, and its `queue` (default: this queue).
+        """
+        if key is not None and id is None:
+            queue = self.name if queue is None else _options.text("queue", queue)
+            return Job(self, ByKey(self, _options.text("key", key), queue), raw)
+        if id is None or key is not None or queue is not None:
+            raise TypeError("job(): expected the id or the ref of a job, or else key= and optionally queue=")
         if isinstance(id, str) and REF.fullmatch(id):
             return Job(self, Lookup(functools.partial(self._id_of, id), id.__str__), raw)
         try:

@@ -20,6 +20,7 @@ class Work(NamedTuple):
     allow: int = 0  # the bits of the warnings that the job allows
     is_strict: bool = False
     attempts_max: int = 1
+    history: int = 0  # enum dtss_steps_history
     schedule: str = ""
     scheduled: str = ""
     owner: str = ""
@@ -60,6 +61,7 @@ class Outcome(NamedTuple):
 FACTS = Outcome._fields[Outcome._fields.index("cause"):]
 SUCCEEDED = Outcome()
 RELEASED = Outcome(cause=c.DTSS_CAUSE_RELEASED)  # The job is for another worker, and has not failed.
+SUSPENDED = Outcome(exit_code=1, control=c.DTSS_CONTROL_SUSPEND)
 DECLINED = RELEASED._replace(is_declined=True)  # The scheduler tries the other workers first.
 
 
@@ -141,6 +143,6 @@ def _work(pointer: Any) -> Work:
     data = ctypes.string_at(start, got.headers + headers_len - start)
     name, call, rest = _texts(data[size + 1:], headers_len)
     work = Work(got.task, got.fence, got.attempt, name, data[:size], call, got.timeout_ms, got.state, got.allow,
-                got.is_strict != 0, got.attempts_max, *rest)
+                got.is_strict != 0, got.attempts_max, got.history, *rest)
     _brief.hub_free(pointer)
     return work

@@ -19,6 +19,7 @@ from ._packed import step_digest
 
 VALUE_TYPES = (enum.Enum, datetime.date, datetime.time, datetime.timedelta, decimal.Decimal, uuid.UUID,
                pathlib.PurePath, complex, range)
+_quoted: Callable[[str], str] = getattr(json.encoder, "encode_basestring_ascii")  # json.dumps() of a string
 
 
 def _is_instance(value: Any, module: str, name: str) -> bool:
@@ -41,27 +42,54 @@ def _model_identity(value: Any) -> Optional[Any]:
 
 def describe(value: Any, opaque: List[Any], with_models: bool = True) -> str:
     """Return a text that is the same in every process. The objects that it cannot describe are added to opaque."""
+    kind = type(value)  # Each replay describes the arguments again, so the most common types come first.
+    if kind is int:
+        return repr(value)
+    if kind is str:
+        return _quoted(value)
+    return _describe_other(value, opaque, with_models)
+
+
+def _describe_other(value: Any, opaque: List[Any], with_models: bool) -> str:
     def inner(part: Any) -> str:
         return describe(part, opaque, with_models)
 
+    if type(value) in (dict, list):
+        return _describe_collection(value, inner)
     if isinstance(value, VALUE_TYPES):
         return f"{type(value).__name__}({json.dumps(str(value))})"
     if value is None or isinstance(value, (str, int, float)):
         return json.dumps(value)
     if isinstance(value, (bytes, bytearray)):
         return f"bytes({hashlib.sha256(value).hexdigest()[:32]})"
-    if isinstance(value, (list, tuple)):
-        return "[" + ",".join(map(inner, value)) + "]"
-    if isinstance(value, (set, frozenset)):
-        return "{" + ",".join(sorted(map(inner, value))) + "}"
-    if isinstance(value, dict):
-        return "{" + ",".join(sorted(f"{inner(key)}:{inner(item)}" for key, item in value.items())) + "}"
+    if isinstance(value, (list, tuple, set, frozenset, dict)):
+        return _describe_collection(value, inner)
     if dataclasses.is_dataclass(value) and not isinstance(value, type):
         return inner({field.name: getattr(value, field.name, None) for field in dataclasses.fields(value)})
     if with_models and (identity := _model_identity(value)) is not None:
         return inner(identity)
     opaque.append(value)
     return "?"
+
+
+def _describe_collection(value: Any, inner: Callable[[Any], str]) -> str:
+    if isinstance(value, dict):
+        return "{" + ",".join(sorted([f"{inner(key)}:{inner(item)}" for key, item in value.items()])) + "}"
+    if isinstance(value, (list, tuple)):
+        return "[" + ",".join(map(inner, value)) + "]"
+    return "{" + ",".join(sorted(map(inner, value))) + "}"
+
+
+def positional_digest(twin: int, values: Sequence[Any]) -> Optional[bytes]:
+    """Return the digest that Arguments.of() gives these first arguments, or None if it does not cover them all."""
+    opaque: List[Any] = []
+    text = f"[{twin}"
+    try:
+        for value in values:
+            text += "," + describe(value, opaque)
+    except (RecursionError, RuntimeError, ValueError):
+        return None
+    return None if opaque else step_digest(text + "]")
 
 
 def digest(value: Any, opaque: Optional[List[Any]] = None, with_models: bool = True) -> bytes:

@@ -38,14 +38,26 @@ def is_in_atomic_block(raw: Any) -> bool:
     return any(each.connection is raw and each.in_atomic_block for each in _connections())
 
 
-def reject_manual(step: str) -> None:
+def depths() -> Dict[str, int]:
+    """Return the number of open atomic() blocks on each database of the calling thread."""
+    return {each.alias: each.in_atomic_block + len(each.savepoint_ids) for each in _connections()}
+
+
+def manual_transaction() -> Optional[str]:
+    """Return the alias of a database on which a transaction without atomic() has uncommitted changes."""
     for connection in _connections():
         if (connection.connection is not None and not connection.autocommit
                 and not (connection.in_atomic_block and connection.commit_on_exit)):
             from .django._connections import is_unfinished
             if is_unfinished(connection):
-                raise Unstorable(f"step {step} cannot be recorded: a manual transaction on the database "
-                                 f"{connection.alias!r} is open; use transaction.atomic(), or commit inside the step")
+                return str(connection.alias)
+    return None
+
+
+def reject_manual(step: str) -> None:
+    if alias := manual_transaction():
+        raise Unstorable(f"step {step} cannot be recorded: a manual transaction on the database {alias!r} is open; "
+                         "use transaction.atomic(), or commit inside the step")
 
 
 class _Observer:

@@ -15,12 +15,13 @@ from ._step_arguments import Arguments
 
 
 class Series:
-    def __init__(self, records: Dict[int, bytes]) -> None:
-        """`records` has the digest of each number. It is cut off after a large value. data 0.2: it is empty."""
-        self._left = dict(sorted(records.items()))  # the records that no call has matched yet
-        self._by_digest: Dict[bytes, List[int]] = {}
-        for number, digest in reversed(self._left.items()):
-            self._by_digest.setdefault(digest, []).append(number)
+    def __init__(self, records: Dict[int, bytes], names: Dict[int, str]) -> None:
+        """
+        `records` has the digest of each number. It is cut off after a large value. data 0.2: it is empty.
+        `names` has the names of those records that take_matching() may return.
+        """
+        self._left, self._names = records, names  # the records that no call has matched yet
+        self._by_digest: Optional[Dict[bytes, List[int]]] = None  # Calls that come in their order do not need it.
         self._used: Set[int] = set()
         self._previous, self._highest = 0, max(records, default=0)
         self.failed: Set[bytes] = set()  # the digests of the calls that have run and failed in this attempt
@@ -41,8 +42,22 @@ class Series:
         """Return the number of the next call, whatever its arguments are."""
         return self._use(self._expected())
 
+    def take_matching(self, digest: bytes) -> Optional[str]:
+        """Return the name of the record after that of the previous call, if it has this digest."""
+        number = self._previous + 1
+        if self._left.get(number) != digest or number not in self._names:
+            return None
+        del self._left[number]
+        self._used.add(number)
+        self._previous = number
+        return self._names[number]
+
     def take_recorded(self, digest: bytes) -> Optional[int]:
         """Return the first number that was recorded with this digest and is still left, or None."""
+        if self._by_digest is None:
+            self._by_digest = {}
+            for number in sorted(self._left, reverse=True):
+                self._by_digest.setdefault(self._left[number], []).append(number)
         numbers = self._by_digest.get(digest, [])
         while numbers and numbers[-1] not in self._left:
             numbers.pop()

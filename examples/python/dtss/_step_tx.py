@@ -14,6 +14,7 @@ import weakref
 from contextlib import contextmanager, suppress
 from typing import Any, Iterator, List, Set, Tuple
 
+from ._attempt import current
 from ._exceptions import Unstorable
 from ._postgres import IN_TRANSACTION, _select, driver_of
 from ._step_django import is_in_atomic_block
@@ -53,11 +54,19 @@ def _user() -> int:
     return threading.get_ident()
 
 
+def _durable_transactions() -> Any:
+    """Return the Transactions of the caller's durable job, or None."""
+    attempt = current()
+    return attempt and attempt._replay and attempt._replay.transactions
+
+
 def note_write(connection: Any) -> None:
-    """Tell the enclosing steps that they have written through a SQLAlchemy connection."""
-    steps = _written.get()
-    if steps and not getattr(connection, "_is_autocommit_isolation", bool)():
+    """Tell the enclosing steps, or else the durable job, that they have written through a SQLAlchemy connection."""
+    steps, job = _written.get(), _durable_transactions()
+    if (steps or job) and not getattr(connection, "_is_autocommit_isolation", bool)():
         transaction = connection.get_transaction()
+        if not steps and transaction is not None and transaction not in job.written[-1:]:
+            job.written.append(transaction)
         for step in steps:
             if transaction is not None and transaction not in step.transactions[-1:] and not step.is_in_callers_flush():
                 step.transactions.append(transaction)
@@ -87,7 +96,7 @@ def _always_in_transaction(connection: Any) -> bool:
                 getattr(connection, "autocommit", None) is False)
 
 
-def _has_uncommitted_job(connection: Any) -> bool:
+def has_uncommitted_writes(connection: Any) -> bool:
     """A transaction that is open proves nothing, because the step may have committed and then run a query."""
     with suppress(Exception):  # It may be closed, or a transaction of SQLAlchemy.
         if _always_in_transaction(connection):
@@ -103,7 +112,7 @@ def _has_uncommitted_job(connection: Any) -> bool:
 
 
 def _executed(connection: Any, cursor: Any, statement: str, *rest: Any) -> None:
-    if _written.get() and not READ.match(statement) and not WITH.match(statement):
+    if (_written.get() or _durable_transactions()) and not READ.match(statement) and not WITH.match(statement):
         note_write(connection)
 
 
@@ -155,6 +164,6 @@ def rejecting_uncommitted(step: str) -> Iterator[None]:
     if any(getattr(each, "is_active", False) for each in writes.transactions) or not writes.pending.covers(_sessions()):
         raise Unstorable(f"step {step} cannot be recorded: its changes are in an open SQLAlchemy transaction, and a "
                          "retry would skip the step after a rollback; commit inside the step")
-    if any(map(_has_uncommitted_job, writes.transactions)):
+    if any(map(has_uncommitted_writes, writes.transactions)):
         raise Unstorable(f"step {step} cannot be recorded: it has submitted a job in a transaction that is still open, "
                          "and a rollback would lose that job; commit inside the step, or submit outside it")

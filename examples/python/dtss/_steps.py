@@ -7,39 +7,38 @@ with a number. The short name has function names: "pay_seller/pay#2", 'mail["a"]
 "@shop.pay_seller/shop.pay#2". A call is stored under its short name unless another call has taken it.
 _step_series.py chooses the numbers.
 
-The stored value is the result as JSON, with digests of the arguments and of the full name; see _packed.py.
+The stored value is the result as JSON or the final error's message, with digests of the arguments and of the full
+name; see _packed.py. _step_calls.py runs the calls.
 """
 from __future__ import annotations
 
-import contextvars
 import functools
-import hashlib
 import inspect
 import json
 import os
 import re
 import sys
 import threading
-from contextlib import contextmanager, suppress
-from typing import Any, Callable, Counter, Dict, Iterator, List, NamedTuple, Optional, Set, Tuple, Union
+from contextlib import suppress
+from typing import Any, Callable, Counter, Dict, List, NamedTuple, Optional, Set, Tuple, Union
 
 from . import _declared as c
-from . import _deferred, _numbers, _packed, _step_django, _step_tx, _zones
+from . import _numbers, _packed, _step_django, _step_tx, _zones
 from ._attempt import Attempt, _Declined, current, log, running
-from ._call import Shape, from_json, is_interactive, is_json, name_of, to_result
-from ._control import Fatal
-from ._exceptions import Error, Refused, Stopped, Unstorable, outages
-from ._interrupt import aside
+from ._call import Shape, from_json, from_own_json, is_interactive, is_json, name_of, to_result
+from ._exceptions import Error, Unstorable
+from ._journal import Record
 from ._models import UnknownField
 from ._packed import unpack_step
-from ._safe_points import interruptible
-from ._step_arguments import Arguments, Objects, describe, digest, state_of
+from ._replay import OWN, SHORTENED_MIN, Replay, enclosing_step, fit, is_in_step, replay_of, unquoted, unrecorded
+from ._step_arguments import Arguments, Objects, describe, digest, positional_digest, state_of
 from ._step_series import Series
+from ._step_tries import Policy
 
 Key = Union[None, bool, str, Callable[..., Any]]
 Group = Tuple[str, bytes]  # a full name without its last number or key, and a digest of arguments
 FULL = "@"  # the first character of a full name
-SHORTENED_MIN = c.DTSS_NAME_LEN_MAX - 3  # the least size of a name that _fit() has shortened
+NAME_DIGESTS_MAX = 16384  # are cached, because each replay needs them again
 GAP_MAX = 100  # consecutive numbers without a record, after which the search for shortened names ends
 USE_KEY = ("identify each call with @q.step(key=...); a retry of this job then repeats the completed calls "
            "that it cannot recognize")
@@ -69,8 +68,8 @@ class Path(NamedTuple):
         return self._replace(short=self.short + suffix, full=self.full + suffix)
 
 
-_parent: contextvars.ContextVar[Tuple[Optional[Attempt], Path]] = contextvars.ContextVar("dtss.step",
-                                                                                         default=(None, Path()))
+JOB = Path()
+_name_digest = functools.lru_cache(maxsize=NAME_DIGESTS_MAX)(digest)
 
 
 class Call(NamedTuple):
@@ -85,43 +84,67 @@ class Call(NamedTuple):
 class Steps:
     """The step records of one attempt."""
 
-    def __init__(self, attempt: Attempt) -> None:
-        self.work, self.hub = attempt._work, attempt._host.connection()
-        self.unsent = self.hub.steps(self.work)  # An attempt's record begins with the steps that it inherits.
-        self.values = dict(self.unsent)
+    def __init__(self, replay: Replay) -> None:
+        self.replay, self.values, self.positions, self.refuse = replay, replay.values, replay.positions, replay.refuse
         self.adopted: Dict[str, bytes] = {}  # the records that keyed calls have taken over from calls without a key
         self.deferred: Dict[str, _step_django.Deferred] = {}
         self.uncommitted: Dict[Group, List[Tuple[Call, _step_django.Deferred]]] = {}
-        self.offset = 0
         self.series: Dict[str, Series] = {}  # by the full name of the first call
         self.objects: Dict[Group, Dict[Any, Tuple[str, Objects]]] = {}  # the name and objects of a call, by its code
-        self.refusal: Optional[Fatal] = None  # It fails the job, even if the job catches it.
         self.taken: Dict[str, str] = {}  # the full name of the call that uses each short name in this attempt
         self.callers: Dict[str, Tuple[Step, Any]] = {}  # the step and the object of each keyed call, by full name
         self.counts: Counter[str] = Counter()  # data 0.2: calls are counted by function name
-        self.positions = {name: at for at, (name, _) in enumerate(self.unsent)}
-        self.flat = {name: None for name, value in self.unsent if _is_flat(name, value)}  # not yet replayed, in order
+        self.outermost: Dict[Step, Series] = {}  # the series that take_next_recorded() may use
+        self.flat: Dict[str, None] = {}  # not yet replayed, in order
         self.inherited: Dict[str, Set[str]] = {}  # the short names of stored steps, by enclosing step
-        self.numbers: Dict[str, Set[int]] = {}  # the numbers in stored names, by the text before them
-        for name, _ in self.unsent:
-            stem, _, number = name.rpartition("#")
-            if number.isdecimal():
-                self.numbers.setdefault(stem, set()).add(int(number))
-            scope, _, last = _unquoted(name).rpartition("/")
-            if not name.startswith(FULL) and len(name.encode()) < SHORTENED_MIN:
-                self.inherited.setdefault(scope, set()).add(_label(last))
-        self.naming, self.writing = threading.Lock(), threading.Lock()
+        self.numbers: Dict[str, List[int]] = {}  # the numbers in stored names, by the text before them
+        self._index(replay.inherited)
+        self.naming = threading.Lock()
 
-    def refuse(self, problem: str) -> Fatal:
-        """Return the error for a call that can neither run nor be replayed safely."""
-        self.refusal = self.refusal or Fatal(problem)
-        return self.refusal
+    def _index(self, names: List[str]) -> None:
+        """Most names differ only in their numbers, so each stem is examined once."""
+        values, numbers, unnumbered = self.values, self.numbers, []
+        for name in names:
+            stem, _, number = name.rpartition("#")
+            if stem in numbers and number.isdecimal():
+                numbers[stem].append(int(number))
+            elif name[0] == OWN:
+                continue
+            else:
+                unnumbered.append(name)
+                if number.isdecimal():
+                    numbers[stem] = [int(number)]
+            if not _packed.has_digests(values[name]) and name[0] != FULL:  # data 0.2
+                self.flat[name] = None
+        for name in unnumbered:
+            if name[0] != FULL and len(name.encode()) < SHORTENED_MIN:
+                scope, _, last = unquoted(name).rpartition("/")
+                self.inherited.setdefault(scope, set()).add(_label(last))
+
+    def take_next_recorded(self, step: Step, args: Tuple[Any, ...]) -> Optional[str]:
+        """
+        Return the name of the record if a call outside other steps has the arguments of the step's next record.
+
+        This is a shortcut for what Step.begin() does with the most common calls of a replay.
+        """
+        series, replay = self.outermost.get(step), self.replay
+        if series is None or replay.halt or self.uncommitted or enclosing_step.get()[0] is replay.attempt:
+            return None
+        if not (step.shape.takes_positional(len(args)) and (arguments := positional_digest(step.twin, args))):
+            return None
+        with self.naming:
+            name = series.take_matching(arguments)
+        if name is not None:
+            replay.used.add(name)
+        return name
 
     def find_unkeyed(self, parent: Path, step: Step, arguments: Arguments) -> Tuple[Path, str]:
         """Return the path of the next call and the name of its record."""
         with self.naming:
             first, flat = parent.inner(step), _numbered(step.name, self.counts[step.name] + 1)
             series = self._series(first)
+            if parent is JOB and not (self.flat or step.is_made_by_job) and self.replay.inherited:
+                self.outermost[step] = series
             number = series.take_next() if flat in self.flat else series.take(arguments)
             if number is None:
                 raise self.refuse(f"step {first.short} was completed with other arguments in an earlier attempt, so "
@@ -140,45 +163,65 @@ class Steps:
         with self.naming:
             first = parent.inner(step)
             path = first.plus(key)
-            name = self._choose(path)
+            name, count = self._choose(path), 1
+            while name in self.replay.records and name in self.replay.used:  # The job repeats a call that has failed.
+                path = first.plus(_numbered(key, count := count + 1))
+                name = self._choose(path)
             is_new = name not in self.values and name not in self.adopted
             if same_call and is_new and (number := self._series(first).take_recorded(same_call)):
-                self.adopted[name] = self.values[self._recorded(first.plus(_numbered("", number)))]
+                self.replay.used.add(earlier := self._recorded(first.plus(_numbered("", number))))
+                self.adopted[name] = self.values[earlier]
+                if earlier in self.replay.records:
+                    self.replay.records[name] = self.replay.records[earlier]
             self._pass(name)
             return path, name
 
     def _series(self, first: Path) -> Series:
         if first.full not in self.series:
-            self.series[first.full] = Series(self._numbered_records(first) if self.positions else {})
+            self.series[first.full] = Series(*self._numbered_records(first)) if self.values else Series({}, {})
         return self.series[first.full]
 
-    def _numbered_records(self, first: Path) -> Dict[int, bytes]:
-        """Return the digests of the stored calls of a step. A shortened name does not show its number."""
+    def _numbered_records(self, first: Path) -> Tuple[Dict[int, bytes], Dict[int, str]]:
+        """Return the arguments of Series() for a step. A shortened name does not show its number."""
         records: Dict[int, bytes] = {}
+        names: Dict[int, str] = {}
 
         def add(number: int) -> None:
-            if (name := self._recorded(first.plus(_numbered("", number)))) in self.positions:
+            if name := self._recorded(first.plus(_numbered("", number))):
                 records[number] = unpack_step(self.values[name]).arguments
 
-        for number in {1, *self.numbers.get(first.short, ()), *self.numbers.get(first.full, ())}:
+        may_be_shortened = len(f"{first.full}#{c.DTSS_JOB_STEPS_BYTES_MAX}".encode()) > c.DTSS_NAME_LEN_MAX
+        others = [1, *self.numbers.get(first.full, ())]
+        if len(others) > 1 or may_be_shortened:
+            others += self.numbers.get(first.short, ())
+        else:  # All calls have their short names, so most of them need none of the cases of _recorded().
+            values, short, full = self.values, first.short, first.full
+            for number in self.numbers.get(short, ()):
+                value = values.get(name := f"{short}#{number}", b"")
+                arguments = _packed.arguments_digest(value, _name_digest(f"{full}#{number}"))
+                if arguments is None or _packed.is_transactional_step(value):
+                    others.append(number)
+                else:
+                    records[number], names[number] = arguments, name
+        for number in others:
             add(number)
-        if len(f"{first.full}#{c.DTSS_STEPS_BYTES_MAX}".encode()) > c.DTSS_NAME_LEN_MAX:
+        if may_be_shortened:
             number, last = 1, max(records, default=0)
             while (number := number + 1) <= last + GAP_MAX:
                 add(number)
                 last = max(last, number) if number in records else last
-        return records
+        return records, names
 
     def _recorded(self, path: Path) -> str:
         """Return the name of the record of this path, or an empty string."""
-        short, full = _fit(path.short), _fit(path.full)
+        short, full = fit(path.short), fit(path.full)
         if full in self.values:
             return full
         owner = unpack_step(self.values.get(short, b"")).full_name
-        return short if owner and (owner == digest(path.full) or (path.pinned and path.unique)) else ""
+        return short if owner and (owner == _name_digest(path.full) or (path.pinned and path.unique)) else ""
 
     def _choose(self, path: Path) -> str:
-        short, full = _fit(path.short), _fit(path.full)
+        short, full = fit(path.short), fit(path.full)
         if (full in self.values or short in self.values) and self._recorded(path) != short:
             return full
         return short if self.taken.setdefault(short, full) == full else full
@@ -203,18 +246,37 @@ class Steps:
                 calls = self.objects.get(call.group, {})
                 self.objects[call.group] = {code: each for code, each in calls.items() if each[0] != call.name}
 
+    def restart(self, call: Call) -> None:
+        """Prepare another try of a call. Like a retry of the job, it replays the completed steps inside the call."""
+        prefixes = call.path.short + "/", call.path.full + "/"
+        self.replay.forget_pending(prefixes)
+        with self.naming:
+            nested = [name for name in list(self.values) if name.startswith(prefixes)]
+            self.replay.used.difference_update(nested)
+            self.series = {name: each for name, each in self.series.items() if not name.startswith(prefixes)}
+            self.objects = {group: each for group, each in self.objects.items() if not group[0].startswith(prefixes)}
+            self._index(nested)
+
+    @staticmethod
+    def with_digests(call: Call, record: Record) -> Record:
+        """An error is matched to its call as a result is."""
+        return record._replace(value=record.value + call.digest + _name_digest(call.path.full))
+
     def orphans(self, parent: Path, path: Path) -> List[str]:
         """Return the stored steps that a call without a record may have replaced: their functions are gone."""
         with self.naming:
-            names = sorted(self.inherited.pop(_unquoted(parent.short), set()).difference(_defined))
-        moved = path.unique and unpack_step(self.values.get(_fit(path.short), b"")).arguments
+            names = sorted(self.inherited.pop(unquoted(parent.short), set()).difference(_defined))
+        moved = path.unique and unpack_step(self.values.get(fit(path.short), b"")).arguments
         return names + [_label(path.short[len(parent.short):].lstrip("/"))] if moved else names
 
     def _pass(self, name: str) -> None:
         """
+        Note that the job has come to this name.
+
         data 0.2: all calls of a function are numbered together, nested or not, and a step follows the steps that it
         called. So earlier records that were not replayed belong to this step, and their numbers are used up.
         """
+        self.replay.used.add(name)
         while self.flat and name in self.positions:
             first = next(iter(self.flat))
             if self.positions[first] > self.positions[name]:
@@ -255,7 +317,7 @@ class Steps:
     def complete(self, call: Call, before: _step_django.Marks, name: str, value: bytes) -> bytes:
         """Record a step now, or when the transactions that it has used commit."""
         _step_django.reject_manual(name)
-        marked = _packed.transactional_step(value) if len(value) < c.DTSS_STEP_VALUE_LEN_MAX else value
+        marked = _packed.transactional_step(value) if len(value) < c.DTSS_JOB_STEP_LEN_MAX else value
         deferred = _step_django.Deferred(before, value, lambda: self.record(name, marked))
         if not deferred.hooks:
             return self.record(name, value)
@@ -264,35 +326,17 @@ class Steps:
         return value
 
     def record(self, name: str, value: bytes) -> bytes:
-        with self.writing:
-            if name not in self.values:  # Two concurrent calls may have the same key.
-                self.unsent.append((name, value))
-                try:
-                    with outages(f"record step {name}"):
-                        self.offset = self.hub.record(self.work, self.unsent, self.offset)
-                except Refused as error:
-                    if error.code != c.DTSS_E_TOO_BIG:
-                        raise
-                    self.unsent.pop()
-                    raise _unrecorded(name, "return smaller values, or split the job", "the steps of one job are "
-                                      f"limited to {c.DTSS_STEPS_BYTES_MAX} bytes in total") from None
-                self.unsent, self.values[name] = [], value
-            return self.values[name]
+        """Return the stored value, which differs if a concurrent call with the same key was faster."""
+        self.replay.used.add(name)
+        self.replay.add([Record(name, value=value)])
+        return self.values[name]
 
-
-def _unrecorded(name: str, fix: str, problem: object) -> Unstorable:
-    """Return the error for a step that has done its work. A job's error is cut off, so the problem comes last."""
-    return Unstorable(f"step {name:.40} has run, and a retry runs it again; {fix}: {problem}")
-
-
-def _is_flat(name: str, value: bytes) -> bool:
-    """data 0.2: whether the record has neither digests nor a full name."""
-    return not (unpack_step(value).arguments or name.startswith(FULL))
-
-
-def _unquoted(name: str) -> str:
-    """Remove the strings from keys, because they may contain slashes."""
-    return re.sub(r'"(\\.|[^"\\])*"', "", name)
+    def record_deferred(self) -> None:
+        """Before an inline job waits, record the steps that wait for the commit of its submitter's transaction."""
+        while self.deferred:
+            deferred = self.deferred.popitem()[1]
+            if deferred.hooks and not deferred.is_rolled_back():
+                deferred.record()
 
 
 def _label(name: str) -> str:
@@ -302,13 +346,6 @@ def _label(name: str) -> str:
 
 def _numbered(name: str, count: int) -> str:
     return f"{name}#{count}" if count > 1 else name
-
-
-def _fit(name: str) -> str:
-    text = name.encode()
-    if len(text) <= c.DTSS_NAME_LEN_MAX:
-        return name
-    return text[:c.DTSS_NAME_LEN_MAX - 33].decode(errors="ignore") + "~" + hashlib.sha256(text).hexdigest()[:32]
 
 
 def _warn(attempt: Attempt, text: str) -> bool:
@@ -335,10 +372,10 @@ def _identity(function: Callable[..., Any], name: Optional[str]) -> str:
 
 
 class Step:
-    def __init__(self, function: Callable[..., Any], name: Optional[str], key: Key, strict: bool,
+    def __init__(self, function: Callable[..., Any], name: Optional[str], key: Key, strict: bool, policy: Policy,
                  known: Counter[str]) -> None:
         """`known` counts the queue's steps by identity, except those that a job defines anew in every attempt."""
-        self.function, self.key, self.strict = function, key, strict
+        self.function, self.key, self.strict, self.policy = function, key, strict, policy
         self.identity, self.named = _identity(function, name), name is not None
         self.name = function.__name__ if name is None else name.rpartition(".")[2]
         try:
@@ -409,7 +446,11 @@ class Step:
                         "pass key= a function that returns a string or a number")
         return text
 
-    def begin(self, attempt: Attempt, steps: Steps, args: Tuple[Any, ...], kwargs: Dict[str, Any]) -> Call:
+    def _bind(self, args: Tuple[Any, ...], kwargs: Dict[str, Any]) -> Tuple[Dict[str, Any], Dict[str, Any]]:
+        """Return the given arguments by name, and the same with the defaults."""
+        if (given := self.shape.by_name(args, kwargs)) is not None:
+            return given, given if len(given) == len(self.shape.names) else {
+                each.name: given.get(each.name, each.default) for each in self.shape.parameters}
         try:
             bound = self.signature.bind(*args, **kwargs)
             given = dict(bound.arguments)
@@ -417,9 +458,15 @@ class Step:
             values = dict(bound.arguments)
         except TypeError:  # A decorator may accept other arguments than the function that it wraps.
             values = given = {**{str(at): value for at, value in enumerate(args)}, **kwargs}
-        owner, parent = _parent.get()
-        parent = parent if owner is attempt else Path()
-        key, arguments = self._key(values, args, kwargs), Arguments.of(self.twin, given, [*self.signature.parameters])
+        return given, values
+
+    def begin(self, attempt: Attempt, steps: Steps, args: Tuple[Any, ...], kwargs: Dict[str, Any]) -> Call:
+        if steps.replay.halt and not is_in_step(attempt):
+            steps.replay.raise_halt()
+        given, values = self._bind(args, kwargs)
+        owner, parent = enclosing_step.get()
+        parent = parent if owner is attempt else JOB
+        key, arguments = self._key(values, args, kwargs), Arguments.of(self.twin, given, self.shape.names)
         group = parent.inner(self).full, arguments.digest
         if key is None:
             listed = list(values.values())
@@ -452,14 +499,17 @@ class Step:
             raise steps.refuse(f"step {path.short} was called on two different objects, but runs only once for this "
                                "key; pass key= a function that also identifies the object")
 
-    def unpack(self, attempt: Attempt, value: bytes) -> Any:
+    def unpack(self, replay: Replay, value: bytes) -> Any:
+        if _packed.is_plain_step(value):
+            return from_own_json(value)
         stored = unpack_step(value)
         if not stored.is_typed:
             return from_json(stored.text)
         try:
             return self.shape.restore(stored.text)
         except UnknownField as error:
-            raise _Declined(error) from None
+            replay.stop_with(declined := _Declined(error))
+            raise declined from None
 
     def pack(self, call: Call, result: Any) -> Tuple[str, bytes]:
         """Return the name and the value of the call's record, or raise Unstorable."""
@@ -472,13 +522,13 @@ class Step:
                 fix = "annotate its return type, or return JSON"
             else:
                 fix = "return its annotated type, or JSON"
-            raise _unrecorded(call.name, fix, problem) from None
+            raise unrecorded(call.name, fix, problem) from None
 
     def _pack(self, call: Call, result: Any) -> Tuple[str, bytes]:
         """A value that leaves no room for the digests needs the full name."""
         what, result = f"the result of step {call.name}", _numbers.scalars(result)
         try:
-            value = _to_value(result, what, c.DTSS_STEP_VALUE_LEN_MAX)
+            value = _to_value(result, what, c.DTSS_JOB_STEP_LEN_MAX)
             mark = _packed.typed_step_prefix() if self.shape.restores("return", result) else b""
         except Unstorable as refusal:
             if self.signature.return_annotation is self.signature.empty or is_json(result):
@@ -487,10 +537,10 @@ class Step:
             mark = _packed.typed_step_prefix(data, self.shape.stamps("return"))
             result = json.loads(json.dumps(data))
         if mark:
-            value = mark + _to_value(result, what, c.DTSS_STEP_VALUE_LEN_MAX - len(mark))
-        value += call.digest + digest(call.path.full)
-        name = call.name if len(value) <= c.DTSS_STEP_VALUE_LEN_MAX else _fit(call.path.full)
-        return name, value[:c.DTSS_STEP_VALUE_LEN_MAX]
+            value = mark + _to_value(result, what, c.DTSS_JOB_STEP_LEN_MAX - len(mark))
+        value += call.digest + _name_digest(call.path.full)
+        name = call.name if len(value) <= c.DTSS_JOB_STEP_LEN_MAX else fit(call.path.full)
+        return name, value[:c.DTSS_JOB_STEP_LEN_MAX]
 
 
 def _to_value(result: Any, what: str, limit: int) -> bytes:
@@ -505,106 +555,8 @@ def _report(attempt: Attempt, text: str) -> None:
         log.warning("dtss: job %d (%s): %s", attempt.job, attempt._task.name, text)
 
 
-def is_inside(attempt: Attempt) -> bool:
-    """Whether the caller is running in a step of this attempt."""
-    return _parent.get()[0] is attempt
-
-
-def _steps_of(attempt: Attempt) -> Steps:
+def steps_of(attempt: Attempt) -> Steps:
+    replay = replay_of(attempt)
     with attempt._lock:
-        if attempt._steps is None:
-            with outages("read the job's steps"):
-                attempt._steps = Steps(attempt)
+        attempt._steps = attempt._steps or Steps(replay)
         return attempt._steps
-
-
-def _must_not_start(attempt: Attempt) -> bool:
-    """
-    Whether the attempt was cancelled, has timed out or has lost its lease. A job may still finish during a shutdown.
-    A caller that is handling the stop's exception is cleaning up, so its steps run.
-    """
-    if not attempt._must_stop() or attempt._host.stop_reason(attempt._work) == "shutdown":
-        return False
-    is_cleanup = isinstance(sys.exc_info()[1], (Stopped, _deferred.load("asyncio").CancelledError))
-    return not is_cleanup and attempt.stopping  # After this read, the attempt cannot succeed.
-
-
-@contextmanager
-def _inside(attempt: Attempt, steps: Steps, call: Call) -> Iterator[None]:
-    token = _parent.set((attempt, call.path))
-    try:
-        with _step_tx.rejecting_uncommitted(call.name):
-            yield
-    except BaseException:
-        steps.note_failure(call)
-        raise
-    finally:
-        _parent.reset(token)
-
-
-async def _in_django(function: Callable[..., Any], *args: Any) -> Any:
-    """A transaction belongs to the thread in which Django runs synchronous code. Without Django, do nothing."""
-    return await sys.modules["asgiref.sync"].sync_to_async(function)(*args) if _step_django.has_django() else None
-
-
-def decorate(step: Step) -> Callable[..., Any]:
-    wrapper = _async_wrapper(step) if inspect.iscoroutinefunction(step.function) else _sync_wrapper(step)
-    return functools.wraps(step.function)(wrapper)
-
-
-def _sync_wrapper(step: Step) -> Callable[..., Any]:
-    function = step.function
-
-    def call_step(*args: Any, **kwargs: Any) -> Any:
-        attempt = step.attempt()
-        if attempt is None:
-            return interruptible(function, *args, **kwargs)
-        steps = _steps_of(attempt)
-        call = step.begin(attempt, steps, args, kwargs)
-        if call.stored is not None:
-            if unpack_step(call.stored).is_transactional:
-                steps.watch_unrecorded(call, {})
-            return step.unpack(attempt, call.stored)
-        if _must_not_start(attempt):
-            raise Stopped(f"step {call.name} was not started, because the job has to stop",
-                          reason=attempt._host.stop_reason(attempt._work))
-        before = _step_django.marks()
-        try:
-            with _inside(attempt, steps, call):
-                result = interruptible(function, *args, **kwargs)
-        except Exception:
-            steps.watch_unrecorded(call, before)
-            raise
-        return step.unpack(attempt, steps.complete(call, before, *step.pack(call, result)))
-
-    return call_step
-
-
-def _async_wrapper(step: Step) -> Callable[..., Any]:
-    function = step.function
-
-    async def await_step(*args: Any, **kwargs: Any) -> Any:
-        attempt = step.attempt()
-        if attempt is None:
-            return await function(*args, **kwargs)
-        steps = _steps_of(attempt)  # Nothing is awaited before begin(), so concurrent calls are numbered in order.
-        call = step.begin(attempt, steps, args, kwargs)
-        if call.stored is not None:
-            if unpack_step(call.stored).is_transactional:
-                await _in_django(steps.watch_unrecorded, call, {})
-            return step.unpack(attempt, call.stored)
-        before = await _in_django(_step_django.marks) or {}
-        if _must_not_start(attempt):
-            raise _deferred.load("asyncio").CancelledError()
-        try:
-            with _inside(attempt, steps, call):
-                result = await function(*args, **kwargs)
-        except Exception:
-            await _in_django(steps.watch_unrecorded, call, before)
-            raise
-        packed = step.pack(call, result)
-        if _step_django.has_django():
-            return step.unpack(attempt, await _in_django(steps.complete, call, before, *packed))
-        return step.unpack(attempt, await aside(steps.record, *packed))
-
-    return await_step

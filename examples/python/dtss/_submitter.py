@@ -9,16 +9,21 @@ from ._exceptions import Refused
 SNOOZE_ADVICE = "to run it again, raise dtss.Snooze"
 
 
-def _submitter(queue: Any, detach: bool) -> Optional[Any]:
-    """Return the struct dtss_submitter for a submission to this queue, or None if there is nothing to tell."""
+def identify(queue: Any, detach: bool, step: Optional[str] = None) -> Optional[Any]:
+    """
+    Return the struct dtss_submitter for a request to this queue, or None if there is nothing to tell.
+
+    `step` is the name of the request's record, by which the scheduler recognizes a repetition.
+    """
     attempt = waiter()
     if attempt is None or not attempt._task.queue._has_store_of(queue):
         return c.dtss_submitter(detach=True) if detach else None  # A command's attempt token names its task.
     # Another thread of a job's process may serve several jobs, so the cancellation of one is no reason to refuse it.
-    return c.dtss_submitter(attempt.job, attempt.fence, detach or attempt is not current())
+    return c.dtss_submitter(attempt.job, attempt.fence, detach or attempt is not current(),
+                            step=None if step is None else step.encode())
 
 
-def submit(queue: Any, hub: Any, made: Any, detach: bool, is_committed: bool) -> List[int]:
+def submit(queue: Any, hub: Any, made: Any, detach: bool, is_committed: bool, step: Optional[str]) -> List[int]:
     """
     Submit the specifications on behalf of the caller's attempt.
 
@@ -26,7 +31,7 @@ def submit(queue: Any, hub: Any, made: Any, detach: bool, is_committed: bool) ->
     name it, because a running job may exceed the size limit of the store.
     """
     try:
-        ids: List[int] = hub.submit(made, len(made), _submitter(queue, detach or is_committed))
+        ids: List[int] = hub.submit(made, len(made), identify(queue, detach or is_committed, step))
     except Refused as error:
         if is_committed and error.reason in ("submitter_superseded", "submits_itself"):
             ids = hub.submit(made, len(made))

@@ -12,13 +12,15 @@ from typing import (TYPE_CHECKING, Any, Callable, Coroutine, Dict, Generic, Iter
                     Protocol, Tuple, TypeVar, Union, cast, overload)
 
 from . import _declared as c
-from . import _async_tx, _inputs, _keys, _stale, _steps, _task_limits, _unique
-from ._attempt import current, log
+from . import _async_tx, _children, _durable, _inputs, _keys, _requests, _stale, _task_limits, _unique
+from ._attempt import Attempt, current, log, running
 from ._call import RawShape, Shape
 from ._exceptions import Error, Refused, because
 from ._job import Job, Jobs
 from ._options import LIMITS, Options
 from ._outbox import CELL_SHIFT
+from ._replay import Replay, durable_replay, is_in_step
+from ._requests import Request
 from ._safe_points import interruptible
 from ._spec import DEFAULTS_HEADER, SUBMIT_MANY_MAX, Packed, base_spec, spec_from, specs, with_unique_key
 from ._typing import (P, R, T1, T2, T3, T4, T5, Duration, Exceptions, Given, Keyed, LongCall, Takes0, Takes1, Takes2,
@@ -44,6 +46,7 @@ class Task(Generic[P, R]):
         self.queue, self.function, self.name, self._options = queue, function, shape.name, options
         self.shape, self._raw, self._retry_on = shape, isinstance(shape, RawShape), retry_on
         self._soft_timeout: Optional[float] = None  # Only the registered task has it, because the worker applies it.
+        self._is_durable = False
         self._needs_retries = False  # The decorator has retry_on=, and leaves retries= to each call.
         self._has_limits = any(map(options.limit, LIMITS))
         self._defined_ns = time.time_ns()  # Later jobs from other clients must have the task's limits.
@@ -54,6 +57,9 @@ class Task(Generic[P, R]):
 
     def __call__(self, *args: P.args, **kwargs: P.kwargs) -> R:
         return interruptible(self.function, *args, **kwargs)
+
+    def _durable_function(self, attempt: Attempt) -> Callable[..., Any]:
+        return _durable.function_of(attempt)
 
     def __reduce__(self) -> str:
         """Like a function, a task is pickled as a reference to its name in its module."""
@@ -80,20 +86,52 @@ class Task(Generic[P, R]):
 
         Pass a sqlite3, psycopg or SQLAlchemy connection, or a SQLAlchemy session, as tx= to store the job when, and
         only if, its transaction commits.
+
+        In a durable job, the call submits its job once, however often the caller is resumed.
         """
         named = cast(Dict[str, Any], kwargs)
         tx = named.pop("tx", self._options.tx)
         return self._submit_call(self._pack(args, named), tx)
 
     def _submit_call(self, call: Packed, tx: Any) -> Job[R]:
+        if replay := durable_replay():
+            return self._job(call, self._child(replay, call, tx).perform().jobs[0])
         tx = self.queue._transaction(tx)
         if tx is not None:
             return Job(self.queue, self._insert(tx, call), self._raw, False, self.shape,
                        call.options.unique and not call.options.after)
         self._warn_if_repeated(call)
-        keyed = call.options.key is not None and not call.options.unique
-        job: Job[R] = Job(self.queue, self._submit(self._spec(call))[0], self._raw, keyed, self.shape)
+        return self._submit_now(call)
+
+    def _submit_now(self, call: Packed, step: Optional[str] = None) -> Job[R]:
+        job = self._job(call, self._submit(self._spec(call), step=step)[0])
         return _unique.runnable(self, call, job) if call.options.unique else job
+
+    def _job(self, call: Packed, id: int) -> Job[R]:
+        return Job(self.queue, id, self._raw, call.options.key is not None and not call.options.unique, self.shape)
+
+    def _has_own_key(self, calls: List[Packed]) -> bool:
+        """Whether the caller has chosen the keys. The key of a unique job may stand for its arguments."""
+        is_chosen = self._options.key is not None or "key" in self._options.computed
+        return is_chosen and all(call.options.key is not None for call in calls)
+
+    def _child(self, replay: Replay, call: Packed, tx: Any) -> Request:
+        _requests.refuse_transaction(f"a submit of {self.name}", tx)
+        return _children.submission(replay, self.queue, self.name, [call], self._has_own_key([call]),
+                                    lambda step: ([self._submit_now(call, step).id], ""))
+
+    def _submit_children(self, replay: Replay, batch: List[Packed], group: Optional[str]) -> Tuple[List[int], str]:
+        """Return the IDs and the group. Without a group, choose one that is the same if the request is repeated."""
+        def submit(step: str) -> Tuple[List[int], str]:
+            name = group or self._group(_requests.digest([b"%d" % replay.attempt.job, step.encode()]))
+            return self._submit(self._specs(batch, name), step=step), name
+
+        record = _children.submission(replay, self.queue, self.name, batch, self._has_own_key(batch), submit).perform()
+        return list(record.jobs), record.value.decode()
+
+    def _group(self, digits: str) -> str:
+        """The scheduler recognises this form of name, and does not choose a cell by it."""
+        return f"{self.name[:200]}-dtss-{digits[:12]}"
 
     def _spec(self, call: Packed) -> Any:
         """Most calls differ from the previous one only in their payload."""
@@ -128,9 +166,9 @@ class Task(Generic[P, R]):
                 raise Refused(because(c.DTSS_E_INVALID, code), f"strict: {text}")
             warn([DtssWarning(text, code)])
 
-    def _submit(self, made: Any, is_committed: bool = False) -> List[int]:
+    def _submit(self, made: Any, is_committed: bool = False, step: Optional[str] = None) -> List[int]:
         try:
-            return self.queue._submit(made, self._options.detach, is_committed)
+            return self.queue._submit(made, self._options.detach, is_committed, step)
         except Refused as error:
             for resubmit in (_keys.resubmit, _task_limits.resubmit) if error._job else ():
                 if ids := resubmit(self, made, error._job):
@@ -139,7 +177,9 @@ class Task(Generic[P, R]):
 
     def _warn_if_repeated(self, call: Packed) -> None:
         attempt = current()
-        if attempt and attempt.number > 1 and call.options.key is None and not _steps.is_inside(attempt):
+        if attempt is None and running and call.options.key is None:
+            _requests.warn_of_foreign_thread(f"a submit of {self.name}")
+        if attempt and attempt.number > 1 and call.options.key is None and not is_in_step(attempt):
             text = (f"attempt {attempt.number} submits {self.name} without a key; if an earlier attempt submitted it "
                     "too, it runs twice; use options(key=...) or submit it in a step")
             if text not in attempt._warnings and not attempt._is_first_run():
@@ -149,7 +189,12 @@ class Task(Generic[P, R]):
     async def asubmit(self, *args: P.args, **kwargs: P.kwargs) -> Job[R]:
         """Like submit(), for use in asyncio code. tx= can also be an async session or connection."""
         named = cast(Dict[str, Any], kwargs)
-        if _async_tx.is_async(tx := named.get("tx", self._options.tx)) and not self.queue._is_inline:
+        tx = named.get("tx", self._options.tx)
+        if replay := durable_replay():
+            named.pop("tx", None)
+            call = self._pack(args, named)  # Nothing is awaited before the request has its name.
+            return self._job(call, (await self._child(replay, call, tx).aperform(self.queue)).jobs[0])
+        if _async_tx.is_async(tx) and not self.queue._is_inline:
             named.pop("tx", None)
             return await relayed(_async_tx.submit(
                 self.queue._outboxes, tx, lambda stand_in: self._submit_call(self._pack(args, named), stand_in)))
@@ -175,19 +220,23 @@ class Task(Generic[P, R]):
 
     def submit_many(self: Any, calls: Any) -> Jobs[R]:
         """Submit one job for each tuple of arguments in `calls`. The jobs are stored in batches of 10,000."""
-        tx = self.queue._transaction(self._options.tx)
-        # The scheduler recognises this form of name, and does not choose a cell by it.
-        group, grouped = f"{self.name[:200]}-dtss-{uuid.uuid4().hex[:12]}", True
+        _requests.refuse_transaction(f"a submit of {self.name}", self._options.tx)
+        replay = durable_replay()
+        tx = None if replay else self.queue._transaction(self._options.tx)
+        group, grouped = None if replay else self._group(uuid.uuid4().hex), True
         left = iter(functools.partial(interruptible, next, iter(calls)), object())  # A generator may be slow.
         ids: List[Union[int, Callable[[], Optional[int]]]] = []
         while batch := [self._pack_one_of_many(call) for call in itertools.islice(left, SUBMIT_MANY_MAX)]:
             distinct = {id(call.options): call.options for call in batch}.values()
             grouped = grouped and all(options.key is None and not options.own_group() for options in distinct)
-            if tx is not None:
+            if replay:
+                children, group = self._submit_children(replay, batch, group)
+                ids += children
+            elif tx is not None:
                 ids += [self._insert(tx, call, group) for call in batch]
-                continue
-            self._warn_if_repeated(batch[0])
-            ids += self._submit(self._specs(batch, group))
+            else:
+                self._warn_if_repeated(batch[0])
+                ids += self._submit(self._specs(batch, group))
         grouped = grouped and len({id >> CELL_SHIFT for id in ids if isinstance(id, int)}) <= 1
         return Jobs((Job(self.queue, id, self._raw, shape=self.shape) for id in ids), group if grouped else None)
 
@@ -293,7 +342,9 @@ class Task(Generic[P, R]):
                         "because a task without one may run in a thread, which cannot be stopped")
         options = self._options.overridden(changes, self.shape.names)
         copy = Task(self.queue, self.function, self.shape, options, self._retry_on)
-        copy._decorator = self._decorator
+        copy._decorator, copy._is_durable = self._decorator, self._is_durable
+        if self._is_durable:
+            _durable.check_options(self.name, options)
         copy._has_merged_limits = self._has_merged_limits or any(
             changes.get(name) is not None and self._options.limit(name) for name in LIMITS)
         if self.queue.path is not None and (per_call := _stale.replaced(self._decorator, copy._options)):

@@ -54,4 +54,4 @@ def runnable(task: Any, call: Packed, job: J) -> J:
         return job
     task._warn(call.options, "no_worker",
                f"{task.name}: {job} has the same unique key, but no worker can run it; cancel it if it is obsolete")
-    return cast(J, task._submit_call(call._replace(options=call.options._replace(key=key)), None))
+    return cast(J, task._submit_now(call._replace(options=call.options._replace(key=key))))

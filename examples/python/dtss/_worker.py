@@ -114,6 +114,8 @@ class ThreadRunner:
 
 
 class Worker:
+    skips_time = False
+
     def __init__(self, queue: Queue, hub: Hub, slots: Slots, runner: Callable[[Worker], Runner],
                  queues: List[str], tags: Sequence[str]) -> None:
         self.queue, self.hub, self.slots = queue, hub, slots

@@ -7,6 +7,10 @@ The pytest fixture dtss_inline, which runs each job in the test's own thread as 
 
 Arguments, results and step values are converted to JSON and back, as in production. Retries and snoozes take no time.
 
+A durable job runs until it needs a message, and Job.send() continues it. It is replayed at every wait. Sleeps take no
+time, unless you set dtss_inline.skip_sleeps = False. Timeouts end when the test waits in result(), or when it calls
+dtss_inline.advance(seconds).
+
 Set dtss_inline.kill = True to simulate crashes. Each job is then killed twice at each step: once after the step has run
 but before its result is stored, and once after the result is stored.
 
@@ -17,6 +21,7 @@ A step that was renamed, or that is called in a thread without the job's context
 from __future__ import annotations
 
 import asyncio
+import ctypes
 import functools
 import os
 import sqlite3
@@ -26,20 +31,22 @@ import uuid
 import warnings
 from contextlib import closing, suppress
 from pathlib import Path
-from typing import Any, Callable, Coroutine, Dict, Iterator, List, Optional, Tuple, cast
+from typing import Any, Callable, Coroutine, Dict, Iterator, List, Optional, Sequence, cast
 
 import pytest
 
 from . import Queue, Task, Uncommitted
-from . import _async_tx, _loop
-from ._declared import DTSS_E_STATE
+from . import _async_tx, _loop, _options, _send
+from . import _declared as c
 from ._exceptions import Error, Refused, Rejected
 from ._inline import InlineHub, Run
+from ._journal import Record
 from ._outbox import LOCKED_S
 from ._postgres import REF_LABEL, Row, _Reader, commit_probe, driver_of
-from ._records import View, Work
+from ._records import View
 from ._row_check import check_row
 from ._spec import Packed, _pairs, pairs_of, payload_of, spec_from
+from ._typing import Duration
 
 REFUSED_LABEL = "dtss:refused"
 
@@ -59,7 +66,7 @@ class Inline(InlineHub):
 
     def __init__(self) -> None:
         super().__init__(lambda: cast(Queue, self._queue.now))
-        self.kill = self.hooks = False
+        self.kill = self.hooks = self._is_working = False
         self.runs: List[Run] = []
         self._refs: Dict[str, Callable[[], Optional[int]]] = {}
         self._later: List[Callable[[], int]] = []
@@ -73,6 +80,13 @@ class Inline(InlineHub):
 
     def _dispatch(self, run: Run) -> None:
         self.runs.append(run)
+        self._continue(run)
+        self._parked.wake()
+
+    def _keep(self, run: Run) -> None:
+        """The fixture keeps every job from its submission on."""
+
+    def _continue(self, run: Run) -> None:
         self._start(run, run.queue, run.spec)
         while self._notes:
             warnings.warn(f"job {run.id} ({run.spec.name.decode()}): {self._notes.pop(0)}", StepWarning, stacklevel=2)
@@ -105,16 +119,57 @@ class Inline(InlineHub):
 
     limit_list = queue_set = limit_set = queue_list
 
-    def record(self, work: Work, steps: List[Tuple[str, bytes]], offset: int) -> int:
-        run, (name, value) = self._run(work.task), steps[-1]
-        again = name in run.done
-        if again or not self.kill:
-            run.steps[name] = value
+    def _store(self, run: Run, records: Sequence[Record]) -> None:
+        name = records[-1].name
+        if name in run.done or not self.kill:
+            run.history.store(records)
         run.done.add(name)
         if self.kill:
             run.killed = True
             raise Killed(name)
-        return offset
+
+    def advance(self, seconds: Duration) -> None:
+        """Let this time pass for the durable jobs. Their sleeps and timeouts end in order, and the jobs continue."""
+        self.work()
+        self._parked.advance(_options.number(float, 0)("seconds", seconds))
+
+    def skip_time(self, id: int, timeout: Optional[float]) -> bool:
+        self.work()  # A transaction may have sent a message.
+        return super().skip_time(id, timeout) or self._run(id).view.ended
+
+    def send_later(self, send: _send.Send, tx: Any) -> None:
+        """Like later(), for a message."""
+        def deliver() -> int:
+            try:
+                return send.deliver(is_committed=True)
+            except (Refused, Rejected) as error:
+                name = send.name.encode()
+                spec = c.dtss_task_spec(ctypes.sizeof(c.dtss_task_spec), name, send.job.queue.name.encode())
+                self._report_rejection(send.job.queue, spec, str(error))
+                return 0
+
+        if not hasattr(tx, "postpone"):
+            self._after_commit(tx, deliver)
+        elif getattr(send.job.queue, "on_commit"):
+            tx.postpone_message(send)
+        else:
+            tx.connection.on_commit(deliver)
+
+    def _after_commit(self, tx: Any, action: Callable[[], int]) -> Callable[[], int]:
+        """Return a function that runs the action once, or raises Uncommitted. work() calls it too."""
+        if isinstance(tx, _AsyncProbe):
+            committed: Callable[[], bool] = tx.committed
+        else:
+            committed = commit_probe(tx) if driver_of(tx) else _sqlite_commit_probe(tx)
+
+        @functools.lru_cache(maxsize=None)
+        def done() -> int:
+            if committed():
+                return action()
+            raise Uncommitted()
+
+        self._later.append(done)
+        return done
 
     def note(self, fence: int, text: str) -> None:
         self._notes.append(text)
@@ -139,19 +194,7 @@ class Inline(InlineHub):
             self._report_rejection(task.queue, made[0], rejections[0])
             return [0]
 
-        if is_postponed:
-            accepted = tx.postpone(made, accept)
-        else:
-            committed = (tx.committed if isinstance(tx, _AsyncProbe) else
-                         commit_probe(tx) if driver_of(tx) else _sqlite_commit_probe(tx))
-
-            @functools.lru_cache(maxsize=None)
-            def accepted() -> int:
-                if committed():
-                    return accept()[0]
-                raise Uncommitted()
-
-            self._later.append(accepted)
+        accepted = tx.postpone(made, accept) if is_postponed else self._after_commit(tx, lambda: accept()[0])
 
         def job_id() -> int:
             id: int = accepted()
@@ -173,7 +216,8 @@ class Inline(InlineHub):
 
     def retry(self, id: int) -> int:
         if REFUSED_LABEL in self._run(id).labels:
-            raise Refused(DTSS_E_STATE, f"job {id} only reports a rejected submission; correct it and submit it again")
+            raise Refused(c.DTSS_E_STATE,
+                          f"job {id} only reports a rejected submission; correct it and submit it again")
         return super().retry(id)
 
     def _row(self, job_id: Callable[[], Optional[int]]) -> Row:
@@ -190,9 +234,15 @@ class Inline(InlineHub):
         raise Uncommitted()
 
     def work(self) -> None:
-        for job_id in self._later:
-            with suppress(Uncommitted):
-                job_id()
+        if self._is_working:  # A job of one of the rows is waiting for a result.
+            return
+        self._is_working = True
+        try:
+            for job_id in self._later:
+                with suppress(Uncommitted):
+                    job_id()
+        finally:
+            self._is_working = False
 
 
 def _sqlite_commit_probe(tx: sqlite3.Connection) -> Callable[[], bool]:
@@ -262,6 +312,7 @@ def dtss_inline(monkeypatch: pytest.MonkeyPatch) -> Iterator[Inline]:
     monkeypatch.setattr(Queue, "work", lambda *args, **options: inline.work())
     monkeypatch.setattr(Queue, "_id_of", lambda queue, ref: inline.id_of(ref))
     monkeypatch.setattr(Task, "_insert", lambda *args: inline.later(*args))
+    monkeypatch.setattr(_send, "insert", inline.send_later)
     monkeypatch.setattr(_async_tx, "submit", _submit_async)
     yield inline
     inline.close()

@@ -119,3 +119,18 @@ def python_with():
                 return python
         (pytest.fail if os.environ.get("CI") else pytest.skip)(f"needs {module}; run make deps")
     return find
+
+
+@pytest.fixture(params=["inline", "threads", "processes"])
+def flows(request, place):
+    """The tasks of durable_app.py, inline or with a worker that has a single thread or process."""
+    import dtss
+    import durable_app
+    q = dtss.open("jobs.db", inline=request.param == "inline")
+    app = durable_app.define(q)
+    app.mode, app.effects = request.param, durable_app.effects
+    app.waits = lambda job, reason="awaiting_message": place.until(lambda: job.info().reason == reason)
+    if request.param != "inline":
+        place.begin(durable_app.__file__, request.param)
+    yield app
+    q.close()

@@ -5,7 +5,7 @@ from pathlib import Path
 
 PAGE = Path(__file__).parents[3] / "man/dtss_python.7"
 SAID = ["a.png is 200 wide\n", "", "(2026, Decimal('1.50'))\n", "c.png is 100 wide\n", "7\n",
-        "", "", "{'path': 'logo.png', 'width': 64} True succeeded\n",
+        "", "uploading 2\npublished\n", "", "{'path': 'logo.png', 'width': 64} True succeeded\n",
         "1000 of 1000, 0 failed\n999.png is 100 wide\n", "b.png is 300 wide\n"]
 
 

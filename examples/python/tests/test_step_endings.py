@@ -105,7 +105,7 @@ def mismatched() -> int:
 
 
 def large() -> str:
-    return "x" * 5000
+    return "x" * 2 ** 21
 
 
 @pytest.mark.parametrize("function, fix", [(unannotated, "annotate its return type"),

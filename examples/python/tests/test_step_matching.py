@@ -210,7 +210,7 @@ def test_a_record_of_release_0_9_with_an_omitted_parameter_resumes(memory):
         attempt = dtss.current()
         if attempt.number == 1:
             digests = dtss._packed.step_digest("[0,true]") + dtss._packed.step_digest('"@mark"')
-            memory._hub.record(attempt._work, [("mark", b'"stored"' + digests)], 0)
+            memory._hub.journal(attempt._work).add([dtss._journal.Record("mark", value=b'"stored"' + digests)])
         fail_once()
         return mark(sent=True)
 

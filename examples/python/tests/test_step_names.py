@@ -108,7 +108,8 @@ def test_steps_with_one_name_stored_by_release_0_2_resume(memory, stored, expect
     def task():
         attempt = dtss.current()
         if attempt.number == 1:
-            memory._hub.record(attempt._work, list(zip(stored, [b'"a"', b'"b"'])), 0)
+            records = [dtss._journal.Record(name, value=value) for name, value in zip(stored, [b'"a"', b'"b"'])]
+            memory._hub.journal(attempt._work).add(records)
         fail_once()
         results = [a(1), b(1)]
         assert attempt.number == 3

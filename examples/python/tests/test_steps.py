@@ -6,6 +6,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import dtss
 import pytest
+from dtss._journal import Record
 
 pytest_plugins = ["dtss.testing"]
 
@@ -56,8 +57,8 @@ def test_steps_stored_by_release_0_2_resume(memory, payments, stored, expected):
     def order():
         attempt = dtss.current()
         if attempt.number == 1:
-            steps = [(name, b'"courier"' if "#" in name else b'"seller"') for name in stored]
-            memory._hub.record(attempt._work, steps, 0)
+            steps = [Record(name, value=b'"courier"' if "#" in name else b'"seller"') for name in stored]
+            memory._hub.journal(attempt._work).add(steps)
         fail_once()
         results = [pay_seller(), pay("courier")]
         assert attempt.number == 3
@@ -118,8 +119,9 @@ def test_the_fixture_fails_a_replay_with_different_arguments(memory, dtss_inline
         run(memory, mailer(memory)[1])
 
 
-def test_equal_arguments_and_the_largest_value_pass_a_strict_step(memory):
-    step = memory.step(strict=True)(lambda table, connection: "x" * 4094)
+@pytest.mark.parametrize("size", [4094, 2 ** 21 - 2])
+def test_equal_arguments_and_the_largest_value_pass_a_strict_step(memory, size):
+    step = memory.step(strict=True)(lambda table, connection: "x" * size)
 
     def task():
         first = dtss.current().number == 1
@@ -128,7 +130,7 @@ def test_equal_arguments_and_the_largest_value_pass_a_strict_step(memory):
         fail_once()
         return len(value)
 
-    assert run(memory, task) == 4094
+    assert run(memory, task) == size
 
 
 def test_async_steps_are_recorded_and_scoped(memory):

@@ -25,6 +25,7 @@ from .._annotations import signature_of
 from .._call import Shape
 from .._inputs import TYPED_TAG
 from .._options import Options
+from .._replay import require_step
 from .._safe_points import interruptible
 from . import _keys, _results
 from ._queue import NO_APP, app_is_installed, project_queue
@@ -58,6 +59,7 @@ class Backend(BaseTaskBackend):
         _register(task, self.options)
 
     def enqueue(self, task: Any, args: Sequence[Any], kwargs: Dict[str, Any]) -> Any:
+        require_step("enqueue()")
         self.validate_task(task)
         registered = project_queue().tasks[task.module_path]
         args, kwargs, now = normalize_json(args), normalize_json(kwargs), timezone.now()

@@ -7,8 +7,8 @@ import functools
 import importlib
 import os
 import time
-from contextlib import nullcontext
-from typing import Any, Callable, List, Mapping, Optional, TypeVar, cast
+from contextlib import contextmanager, nullcontext
+from typing import Any, Callable, Iterator, List, Mapping, Optional, TypeVar, cast
 
 from asgiref.sync import sync_to_async
 from django.apps import apps
@@ -28,6 +28,7 @@ from .._inline_context import lending_loop, outside_event_loop
 from .._options import _flag
 from .._postgres import REF_LABEL, Row
 from .._row_check import check_row
+from .._send import Send
 from .._spec import _pairs, pairs_of, use_start_times
 from .._step_django import is_atomic, note_use
 from . import _discovery
@@ -84,6 +85,12 @@ class DjangoTransaction:
         postponed = Postponed(submit, made)
         self.connection.on_commit(postponed)
         return Row(postponed.job_id, postponed.ref)
+
+    def postpone_message(self, send: Send) -> None:
+        def send_message() -> None:
+            send.deliver(is_committed=True)
+
+        self.connection.on_commit(send_message)
 
 
 def _refuse_hidden_transaction() -> None:
@@ -165,15 +172,30 @@ class ProjectQueue(Queue):
             if made[0].key is None:  # A delay counts from now, not from the commit.
                 use_start_times(made)
             return tx.postpone(made, submit)
+        with self._writing(connection, "submit a job"):
+            return super()._insert(connection.connection, made, submit)
+
+    def _insert_message(self, tx: Any, send: Send) -> None:
+        if not isinstance(tx, DjangoTransaction):
+            note_use(tx)
+            super()._insert_message(tx, send)
+        elif self.on_commit:
+            tx.postpone_message(send)
+        else:
+            with self._writing(tx.connection, "send a message"):
+                super()._insert_message(tx.connection.connection, send)
+
+    @contextmanager
+    def _writing(self, connection: Any, action: str) -> Iterator[None]:
+        """Enclose a write to the outbox through the driver's connection."""
         if obstacle := self._obstacle(connection):
-            raise ImproperlyConfigured(f"cannot submit a job in this transaction: {obstacle}; {ADVICE}")
+            raise ImproperlyConfigured(f"cannot {action} in this transaction: {obstacle}; {ADVICE}")
         connection.validate_no_broken_transaction()
         try:
             with transaction.mark_for_rollback_on_error(connection.alias), connection.wrap_database_errors:
-                return super()._insert(connection.connection, made, submit)
+                yield
         except BadTransaction as error:
-            raise ImproperlyConfigured(f"cannot submit a job in this transaction: {error._problem}; or {ADVICE}") \
-                from error
+            raise ImproperlyConfigured(f"cannot {action} in this transaction: {error._problem}; or {ADVICE}") from error
 
     def _obstacle(self, connection: Any) -> Optional[str]:
         """Return the reason why the connection's database cannot store jobs, as far as the settings show it."""

@@ -1,0 +1,284 @@
+# SPDX-License-Identifier: MIT
+"""Durable tasks. The tests with the fixture `flows` run inline, on a thread worker and on a process worker."""
+import logging
+import sqlite3
+import time
+from contextlib import closing
+from datetime import datetime, timedelta, timezone
+
+import dtss
+import pytest
+from durable_app import Review
+
+pytest_plugins = ["dtss.testing"]
+
+
+def test_a_workflow_does_each_thing_once_and_holds_no_slot(flows, tmp_path):
+    jobs = [flows.publish.submit("a b"), flows.publish.submit("c")]
+    for job in jobs:
+        flows.waits(job)
+    assert jobs[0].state == "delayed" and "review" in jobs[0].why()
+    with pytest.raises(TimeoutError):
+        jobs[0].result(0.01)
+    for job in jobs:
+        flows.q.job(job.ref).send("review", {"delay": 0.01}, key="request")
+    assert [job.result(30) for job in jobs] == ["upload A B 2", "upload C 1"]
+    assert sorted(flows.effects()) == ["A B", "C", "summarize a", "summarize b", "summarize c", "upload A B 2",
+                                       "upload C 1"]
+    assert flows.publish.submit("d", 0.02).result(30) == "expired"
+    assert not list(tmp_path.glob("middleware-saw-*")) and not jobs[0].info().warnings
+
+
+def test_messages_keep_their_order_and_a_key_acts_once(flows):
+    job = flows.collect.options(key="basket").submit(3)
+    dependent = flows.summarize.options(after=[job]).submit("after")
+    job.send("other", "never read")
+    job.send("item", 1, key="first")
+    job.send("item", 1, key="first")
+    flows.q.job(key="basket").send("item", {"two": [2]})
+    assert dependent.state == "blocked"
+    job.send("item")
+    assert (flows.q.job(key="basket").result(30), dependent.result(30)) == ([1, {"two": [2]}, None], "AFTER")
+    for recipient, reason in (job, "task_finished"), (flows.q.job(key="nobody"), "NOT_FOUND"):
+        with pytest.raises(dtss.Refused) as refusal:
+            recipient.send("item")
+        assert refusal.value.reason == reason
+
+    job = flows.typed.submit()
+    job.send("review", "fine")
+    job.send("review", Review("ann", (1, 2)))
+    problem, review = job.result(30)
+    assert problem.startswith("message 'review' does not match") and review == repr(Review("ann", (1, 2)))
+
+
+def test_code_that_unwinds_or_catches_the_suspension_starts_no_step(flows):
+    job = flows.stubborn.submit()
+    flows.waits(job)
+    assert flows.effects() == []
+    job.send("go")
+    assert (job.result(30), flows.effects()) == ("after", ["after", "cleanup"])
+
+
+def test_a_job_sends_once_and_replays_a_refusal(flows):
+    recipient = flows.collect.submit(2)
+    assert (flows.tell.submit(recipient.id, 2).result(30), recipient.result()) == ("task_finished", ["same"] * 2)
+    recipient = flows.collect.submit(2)
+    flows.plain_tell.submit(recipient.id).result(30)
+    recipient.send("item", "last")
+    assert recipient.result(30) == ["once", "last"]
+
+
+def test_a_step_is_retried_and_its_final_error_is_replayed(flows, tmp_path):
+    def run(*arguments):
+        (tmp_path / "effects").write_text("")
+        return flows.saga.submit(*arguments).result(30), " ".join(flows.effects())
+
+    assert run(2) == ("ship", "reserve charge charge charge ship")
+    assert run(3) == (["charge", "ConnectionError", "the bank is down"], "reserve charge charge charge refund")
+    assert run(3, False) == ("ship", "reserve charge charge charge charge ship")  # The job's retry runs the step again.
+    with pytest.raises(dtss.Failed, match="step charge failed: ConnectionError: the bank is down"):
+        run(9, False)
+    assert flows.patient.submit().result(30) == "ready" and flows.effects().count("poll") == 3
+
+
+def test_the_failure_of_a_child_is_recorded_only_if_the_parent_survives_it(flows, tmp_path):
+    (tmp_path / "broken-x").touch()
+    assert flows.parent.submit("x", True).result(30) == ["failed", "exit", "ValueError: cannot summarize x"]
+    job = flows.parent.submit("x", False)
+    with pytest.raises(dtss.Failed, match="cannot summarize x"):
+        job.result(30)
+    (tmp_path / "broken-x").unlink()
+    flows.q.job(flows.q.jobs(task="summarize")[0].id).retry().result(30)
+    assert job.retry().result(30) == "X" and flows.effects().count("summarize x") == 3
+    assert flows.q.job(flows.impatient.submit().result(30)).state == "cancelled"
+
+
+def test_the_steps_of_other_threads_finish_before_the_suspension(flows):
+    job = flows.threaded.submit()
+    flows.waits(job)
+    assert flows.effects() == ["a", "b", "c"]
+    job.cancel()
+    assert job.state == "cancelled"
+
+
+def test_code_that_is_not_replay_safe_fails_even_if_it_catches_the_error(flows):
+    expected = {"step": "cannot be used inside a step", "thread": "only in its own thread",
+                "transaction": "cannot wait inside a database transaction", "tx": "whole transaction into a step",
+                "submit": "a submit of summarize has other arguments", "send": "a send of 'item' has other arguments",
+                "arguments": "completed with other arguments", "async": "works only in an async task",
+                "retry": r"would repeat retry\(\)"}
+    for kind, message in expected.items():
+        with pytest.raises(dtss.Failed, match=message):
+            flows.mistaken.submit(kind).result(30)
+    assert "survived" not in flows.effects() and len(flows.q.jobs(task="summarize")) == 1
+    with pytest.raises(dtss.Failed, match=r"declare not_durable with @q.task\(durable=True\)"):
+        flows.not_durable.submit().result(30)
+
+
+def test_a_step_that_a_deploy_has_removed_causes_a_warning(flows, place, tmp_path):
+    job = flows.changed.submit()
+    flows.waits(job)
+    (tmp_path / "deployed").touch()
+    job.send("go")
+    place.until(lambda: job.state == "succeeded")
+    assert [each.code for each in job.info().warnings] == ["unreplayed_steps"]
+
+
+def test_bad_arguments_are_refused(memory):
+    job = memory.task(name="wait", durable=True)(lambda: None).submit()
+    with pytest.raises(dtss.Error, match="works only in a job"):
+        dtss.sleep(1)
+    with pytest.raises(dtss.Error, match="cannot have debounce="):
+        memory.task(name="other", durable=True, debounce=1)(lambda: None)
+    with pytest.raises(dtss.Error, match="cannot have debounce="):
+        memory.tasks["wait"].options(debounce=1)
+    with pytest.raises(ValueError, match="requires retries="):
+        memory.step(backoff=1)(lambda: None)
+    with pytest.raises(ValueError, match="1 to 128 bytes"):
+        job.send("")
+    with pytest.raises(dtss.Refused, match="65538 bytes; the limit is 65536"):
+        job.send("big", "x" * 65536)
+    with pytest.raises(dtss.Error, match="the value of message 'odd' is not a JSON value"):
+        job.send("odd", object())
+    with pytest.raises(TypeError, match="expected the id or the ref"):
+        memory.job(1, key="both")
+
+
+def test_a_suspension_is_not_logged_and_a_resumed_job_does_not_expire(memory, caplog):
+    caplog.set_level(logging.INFO)
+    expires = datetime.now(timezone.utc) + timedelta(seconds=1)
+
+    @memory.task(name="nap", durable=True, expires=expires)
+    def nap():
+        dtss.sleep(expires + timedelta(milliseconds=20))
+        return time.time()
+
+    job = nap.submit()
+    memory.work(until_idle=True)
+    assert job.result() > expires.timestamp()
+    assert [each.getMessage() for each in caplog.records if "fail" in each.getMessage()] == []
+
+
+@pytest.mark.parametrize("error, attempts", [(ConnectionError(), 3), (KeyError(), 1), (dtss.Fatal("no"), 1)])
+def test_the_retry_rules_of_a_job_apply_to_the_error_of_its_step(memory, error, attempts):
+    calls = []
+
+    @memory.step(retries=1, backoff=0.001)
+    def fail():
+        calls.append(dtss.current().number)
+        raise error
+
+    job = memory.task(name="job", retries=2, backoff=0.001, retry_on=ConnectionError)(lambda: fail()).submit()
+    memory.work(until_idle=True)
+    assert (job.state, max(calls), calls.count(1)) == ("failed", attempts, 1 if isinstance(error, dtss.Fatal) else 2)
+
+
+def test_the_steps_of_a_job_have_a_limit(memory):
+    large = memory.step(name="large")(lambda number: "x" * 2_000_000)
+
+    @memory.task(name="job", durable=True, retries=1)
+    def job():
+        for number in range(9):
+            large(number)
+            dtss.sleep(0)
+
+    handle = job.submit()
+    memory.work(until_idle=True)
+    with pytest.raises(dtss.Failed, match="step large#9 has run.*limited to 16777216 bytes"):
+        handle.result()
+
+
+def test_a_send_in_a_transaction_counts_only_after_the_commit(place):
+    from durable_app import __file__ as app, define
+    with closing(dtss.open("jobs.db")) as q, closing(sqlite3.connect("app.db")) as tx:
+        flows = define(q)
+        place.begin(app, "threads")
+        job = flows.collect.options(key="basket").submit(4, tx=tx)
+        job.send("item", "same transaction", tx=tx)
+        q.job(job.ref).send("item", "by ref", tx=tx)
+        tx.commit()
+        job.send("item", "rolled back", tx=tx)
+        tx.rollback()
+        q.job(job.id).send("item", "by ID", tx=tx)
+        q.job(key="basket").send("item", "by key", tx=tx)
+        tx.commit()
+        assert job.result(30) == ["same transaction", "by ref", "by ID", "by key"]
+
+
+def test_a_wait_in_a_sqlalchemy_transaction_is_refused(memory, tmp_path):
+    sqlalchemy = pytest.importorskip("sqlalchemy")
+    engine = sqlalchemy.create_engine(f"sqlite:///{tmp_path}/app.db", future=True)
+    with engine.begin() as setup:
+        setup.execute(sqlalchemy.text("CREATE TABLE t(x)"))
+
+    @memory.task(name="job", durable=True)
+    def job(statement):
+        with engine.connect() as connection:
+            connection.execute(sqlalchemy.text(statement))
+            dtss.sleep(0)
+
+    read, write = job.submit("SELECT * FROM t"), job.submit("INSERT INTO t VALUES (1)")
+    memory.work(until_idle=True)
+    assert read.state == "succeeded" and "cannot wait inside a SQLAlchemy transaction" in write.info().error
+
+
+def reminders(q):
+    sent = []
+    remind = q.step(name="remind")(lambda day: sent.append(day))
+
+    @q.task(name="remind_daily", durable=True)
+    def remind_daily():
+        for day in range(7):
+            try:
+                return dtss.receive("answer", timeout=timedelta(days=1))
+            except TimeoutError:
+                remind(day)
+        dtss.sleep(timedelta(days=700))
+        return "gave up"
+
+    return remind_daily, sent
+
+
+def test_the_fixture_lets_time_pass(memory, dtss_inline):
+    task, sent = reminders(memory)
+    answered, ignored = task.submit(), task.submit()
+    dtss_inline.advance(timedelta(days=2, hours=23))
+    assert sent == [0, 0, 1, 1]
+    answered.send("answer", "yes")
+    assert (answered.result(), ignored.state) == ("yes", "delayed")
+    assert (ignored.result(), sent[4:]) == ("gave up", [2, 3, 4, 5, 6])
+
+    dtss_inline.skip_sleeps = False
+    job = task.submit()
+    dtss_inline.advance(timedelta(days=706))
+    assert job.info().reason == "sleeping"
+    dtss_inline.advance(timedelta(days=1))
+    assert job.state == "succeeded"
+
+
+def test_the_fixture_reports_a_job_that_would_never_finish(memory, dtss_inline, monkeypatch):
+    job = memory.task(name="wait", durable=True)(lambda: dtss.receive("go")).submit()
+    with pytest.raises(dtss.Error, match="would never finish: it is waiting for the message 'go'"):
+        job.result()
+
+    @memory.task(name="loop", durable=True)
+    def loop():
+        while True:
+            dtss.sleep(60)
+
+    monkeypatch.setattr(dtss._inline, "SKIPS_MAX", 20)
+    with pytest.raises(dtss.Error, match="has not finished after .* skipped sleeps"):
+        loop.submit()
+
+
+def test_the_fixture_kills_a_workflow_at_every_record(place, memory, dtss_inline):
+    from durable_app import define, effects
+    flows, dtss_inline.kill = define(memory), True
+    job = flows.publish.submit("a b")
+    with closing(sqlite3.connect("app.db")) as tx:
+        job.send("review", {"delay": 60}, tx=tx)
+        with pytest.raises(TimeoutError):
+            job.result(1)
+        tx.commit()
+    assert job.result() == "upload A B 2"
+    assert effects() == ["summarize a", "summarize b", "A B", "A B", "upload A B 2", "upload A B 2"]

@@ -1,0 +1,60 @@
+# SPDX-License-Identifier: MIT
+"""Durable jobs and messages in Django's transactions."""
+import pytest
+
+TASKS = """
+    import dtss
+    from django.db import transaction
+    from dtss.django import q
+    from shop.models import Order
+
+    @q.step
+    def order(email):
+        return Order.objects.create(email=email).email
+
+    @q.task(durable=True)
+    def approve():
+        with transaction.atomic():
+            order("first")
+        return order(dtss.receive("email"))
+
+    @q.task(durable=True)
+    async def approve_async():
+        job = await approve.asubmit()
+        await job.asend("email", "async")
+        return await job
+
+    @q.task(durable=True)
+    def mistaken(what):
+        with transaction.atomic():
+            dtss.sleep(1) if what == "wait" else approve.submit()
+"""
+SCENARIO = """
+    with transaction.atomic():
+        job = approve.submit()
+        if not q._is_inline:
+            with pytest.raises(OSError), transaction.atomic():
+                job.send("email", "rolled back")
+                raise OSError
+        job.send("email", "committed")
+    others = [approve_async.submit(), mistaken.submit("wait"), mistaken.submit("submit")]
+    if not q._is_inline:
+        job.id
+        work()
+    assert (job.result(), others[0].result()) == ("committed", "async")
+    assert sorted(Order.objects.values_list("email", flat=True)) == ["async", "committed", "first", "first"]
+    assert "cannot wait inside a Django transaction" in others[1].info().error
+    assert "move the whole transaction into a step" in others[2].info().error
+"""
+
+
+def test_a_message_commits_and_rolls_back_with_the_transaction(atomic_project):
+    atomic_project.write("shop/tasks.py", TASKS)
+    atomic_project.run(SCENARIO)
+
+
+@pytest.mark.parametrize("setting", ["on_commit", "inline"])
+def test_the_same_code_works_without_an_outbox(project, setting):
+    project.configure(f"DTSS[{setting!r}] = True")
+    project.write("shop/tasks.py", TASKS)
+    project.run(SCENARIO)
