@@ -310,7 +310,8 @@ static int explain_new_steps(const struct dtss_sched *s, const struct task *t, s
 {
 	const struct worker *w = task_kin(t)->links.streams.has_new_steps ? s->first_worker : NULL;
 
-	while (w && (w->kind != DTSS_WORKER_AGENT || w->has_release_10 || w->entry.refuses & t->lane->requirement->pool.sort))
+	while (w && (w->kind != DTSS_WORKER_AGENT || w->has_release_10 ||
+		     w->entry.refuses & t->lane->requirement->pool.sort))
 		w = w->next;
 	if (!w)
 		return 0;

@@ -7,7 +7,10 @@
 
 Suite *suite_unit_codec_step_record(void);
 
-#define RECORD(...) { .size = sizeof(struct dtss_step_record), __VA_ARGS__ }
+#define RECORD(...)                                                                                                    \
+	{                                                                                                              \
+		.size = sizeof(struct dtss_step_record), __VA_ARGS__                                                   \
+	}
 #define SAMPLES (int)(sizeof samples / sizeof samples[0])
 #define HEAD_LEN 19
 
@@ -15,7 +18,8 @@ static const uint8_t jobs[] = { 7, 0, 0, 0, 0, 0, 0, 0, 1, 2, 3, 4, 5, 6, 7, 0 }
 static const struct dtss_step_record samples[] = {
 	RECORD(.name = "small", .value = "1", .value_len = 1),
 	RECORD(.name = "pay", .kind = DTSS_STEP_ERROR, .value = "no\0card", .value_len = 7, .error_type = "KeyError"),
-	RECORD(.name = "#receive/review#1", .kind = DTSS_STEP_WAIT, .verdict = DTSS_VERDICT_MESSAGE, .value = "{}", .value_len = 2, .message_name = "review", .message_number = UINT64_C(0x0102030405)),
+	RECORD(.name = "#receive/review#1", .kind = DTSS_STEP_WAIT, .verdict = DTSS_VERDICT_MESSAGE, .value = "{}",
+	       .value_len = 2, .message_name = "review", .message_number = UINT64_C(0x0102030405)),
 	RECORD(.name = "#sleep#1", .kind = DTSS_STEP_WAIT, .verdict = DTSS_VERDICT_TIMED_OUT),
 	RECORD(.name = "#submit/part/0#1", .kind = DTSS_STEP_CHILD, .jobs = jobs, .job_count = 2),
 	RECORD(.name = "#try/pay#1", .kind = DTSS_STEP_FAILED_TRY, .value = "busy", .value_len = 4),
@@ -96,7 +100,8 @@ END_TEST
 START_TEST(only_a_small_value_has_the_first_format)
 {
 	static const char value[DTSS_STEP_VALUE_LEN_MAX + 1];
-	const struct dtss_step_record record = RECORD(.name = "a", .value = value, .value_len = DTSS_STEP_VALUE_LEN_MAX + (size_t)_i);
+	const struct dtss_step_record record =
+		RECORD(.name = "a", .value = value, .value_len = DTSS_STEP_VALUE_LEN_MAX + (size_t)_i);
 	const size_t len = dtss_step_record_encode(&record, bytes, sizeof bytes);
 	struct dtss_step step;
 
@@ -109,7 +114,9 @@ END_TEST
 START_TEST(the_largest_value_fits_into_one_append)
 {
 	static char value[DTSS_JOB_STEP_LEN_MAX], name[DTSS_NAME_LEN_MAX + 1];
-	const struct dtss_step_record record = RECORD(.name = memset(name, 'n', DTSS_NAME_LEN_MAX), .message_name = name, .error_type = name, .value = memset(value, 'v', sizeof value), .value_len = sizeof value);
+	const struct dtss_step_record record =
+		RECORD(.name = memset(name, 'n', DTSS_NAME_LEN_MAX), .message_name = name, .error_type = name,
+		       .value = memset(value, 'v', sizeof value), .value_len = sizeof value);
 	const size_t len = dtss_step_record_encode(&record, bytes, sizeof bytes);
 
 	ck_assert_uint_le(len, DTSS_STEPS_CHUNK_MAX);
@@ -124,8 +131,12 @@ START_TEST(damage_and_newer_records_are_refused)
 		size_t at;
 		uint8_t byte;
 		int error;
-	} changes[] = { { 0, 3, DTSS_E_VERSION }, { 1, DTSS_STEP_KINDS, DTSS_E_VERSION }, { 2, DTSS_VERDICTS, DTSS_E_VERSION },
-			{ 6, 1, DTSS_E_CORRUPT }, { 10, 1, DTSS_E_CORRUPT }, { HEAD_LEN, 0, DTSS_E_CORRUPT } };
+	} changes[] = { { 0, 3, DTSS_E_VERSION },
+			{ 1, DTSS_STEP_KINDS, DTSS_E_VERSION },
+			{ 2, DTSS_VERDICTS, DTSS_E_VERSION },
+			{ 6, 1, DTSS_E_CORRUPT },
+			{ 10, 1, DTSS_E_CORRUPT },
+			{ HEAD_LEN, 0, DTSS_E_CORRUPT } };
 	const size_t len = dtss_step_record_encode(&samples[4], bytes, sizeof bytes);
 
 	for (size_t i = 0; i < sizeof changes / sizeof changes[0]; i++) {

@@ -172,7 +172,8 @@ static void append_write_copy(struct dtss_node *n, struct dtss_time now, struct 
 	OP_LOG(r).steps = NULL;
 	r->task = a->task;
 	if (inherited->len == DTSS_LOG_CHUNK_MAX && a->chunk.offset > DTSS_LOG_CHUNK_MAX) {
-		node_answer_error(n, r, DTSS_E_TOO_BIG, "store", "a store that reads and writes more than 1 MiB of steps at once");
+		node_answer_error(n, r, DTSS_E_TOO_BIG, "store",
+				  "a store that reads and writes more than 1 MiB of steps at once");
 		return;
 	}
 	if (inherited->len != a->chunk.offset) {

@@ -459,7 +459,8 @@ static void removal_earlier(struct dtss_node *n, struct dtss_time now, struct no
 	removal_check(n, now, r);
 }
 
-static void removal_heir(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct node_found *found)
+static void removal_heir(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			 const struct node_found *found)
 {
 	struct node_removal *m = OP_REMOVE(r).removal;
 

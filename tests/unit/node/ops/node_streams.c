@@ -57,8 +57,9 @@ static int append(uint32_t stream, uint64_t offset, const void *data, size_t len
 	struct dtss_request request = rig_request(DTSS_REQUEST_LOG_APPEND);
 
 	request.u.log_append.task = id;
-	request.u.log_append.chunk =
-		(struct dtss_log_chunk){ .fence = r.assign.fence, .stream = stream, .offset = offset, .data = data, .len = len };
+	request.u.log_append.chunk = (struct dtss_log_chunk){
+		.fence = r.assign.fence, .stream = stream, .offset = offset, .data = data, .len = len
+	};
 	return rig_ask(&r, &request, &answer);
 }
 
@@ -96,7 +97,8 @@ static size_t read_all(uint32_t stream, uint32_t attempt)
 
 		request.u.log_read.task = id;
 		request.u.log_read.attempt = attempt;
-		request.u.log_read.chunk = (struct dtss_log_chunk){ .stream = stream, .offset = len, .len = DTSS_LOG_CHUNK_MAX };
+		request.u.log_read.chunk =
+			(struct dtss_log_chunk){ .stream = stream, .offset = len, .len = DTSS_LOG_CHUNK_MAX };
 		ck_assert_int_eq(rig_ask(&r, &request, &answer), 0);
 		if (answer.u.log.len > 0)
 			memcpy(got + len, answer.u.log.data, answer.u.log.len);
@@ -228,8 +230,14 @@ START_TEST(output_goes_after_that_of_earlier_runs_and_only_once)
 	for (uint32_t attempt = 0; attempt <= 2; attempt++)
 		expect_output(attempt, "one two three four");
 	ck_assert_uint_eq(read_all(DTSS_LOG_STDERR, 0), 5);
-	ck_assert_int_eq(rig_ask(&r, &(struct dtss_request){ .size = sizeof(struct dtss_request), .type = DTSS_REQUEST_LOG_READ,
-		.u.log_read = { .task = id, .chunk = { .stream = DTSS_LOG_RESULT, .len = 100 } } }, &answer), 0);
+	ck_assert_int_eq(
+		rig_ask(&r,
+			&(struct dtss_request){
+				.size = sizeof(struct dtss_request),
+				.type = DTSS_REQUEST_LOG_READ,
+				.u.log_read = { .task = id, .chunk = { .stream = DTSS_LOG_RESULT, .len = 100 } } },
+			&answer),
+		0);
 	ck_assert_uint_eq(answer.u.log.len, 6);
 }
 END_TEST
@@ -289,7 +297,8 @@ END_TEST
 /* The cases: a new kind of record, a large value, and many small ones. */
 START_TEST(an_older_worker_gets_neither_new_steps_nor_their_retry)
 {
-	ck_assert_int_eq(record(_i == 0 ? DTSS_STEP_WAIT : DTSS_STEP_VALUE, _i == 1 ? DTSS_STEP_VALUE_LEN_MAX + 1 : 0), 0);
+	ck_assert_int_eq(record(_i == 0 ? DTSS_STEP_WAIT : DTSS_STEP_VALUE, _i == 1 ? DTSS_STEP_VALUE_LEN_MAX + 1 : 0),
+			 0);
 	while (_i == 2 && steps_len <= DTSS_STEPS_BYTES_MAX)
 		ck_assert_int_eq(record(DTSS_STEP_VALUE, DTSS_STEP_VALUE_LEN_MAX), 0);
 	for (int is_retry = 0; is_retry <= 1; is_retry++) {
@@ -303,7 +312,7 @@ START_TEST(an_older_worker_gets_neither_new_steps_nor_their_retry)
 		ck_assert(!is_assigned());
 		ck_assert_int_eq(rig_ask_task(&r, DTSS_REQUEST_EXPLAIN, id, &answer), 0);
 		ck_assert_str_eq(answer.u.explanation->text, "the job has steps or waits that need a worker of release "
-							   "0.10 or later, but worker \"w\" is older; upgrade it");
+							     "0.10 or later, but worker \"w\" is older; upgrade it");
 		r.knows = NEW_WORKER;
 		ck_assert(is_assigned());
 		expect_steps();
