@@ -111,6 +111,8 @@ union request_op {
 		struct node_append *append; /* NULL unless it appends steps, or output to a continued stream */
 		uint64_t deadline_ns;       /* of the wait in node_guest_await() */
 		uint32_t attempt;
+		int hides_messages; /* 1: chunk is wider than this page, which a reader has requested. */
+		uint32_t page_offset, page_len;
 		int takes_large; /* 1: the client has room for a result of DTSS_RESULT_LEN_MAX bytes. */
 	} log;
 	struct {

@@ -192,6 +192,7 @@ struct sqlite_store {
 	sqlite3_stmt *statements[STATEMENTS];
 	sqlite3_stmt *checksum_put; /* Both are NULL until their table exists. */
 	sqlite3_stmt *checksum_get;
+	sqlite3_stmt *checksum_from;
 	uint8_t identity[DTSS_IDENTITY_LEN];
 	struct sqlite_head head;  /* durable */
 	struct sqlite_head group; /* as it will be when the open transaction is */
@@ -450,6 +451,9 @@ int sqlite_unpacked_register(sqlite3 *db); /* the SQL function unpacked(row) */
 int sqlite_checksum_put(struct sqlite_store *s, const struct dtss_log_chunk *row);
 /* Verifies a row, or, with a length of 0, that no row covers the offset. A mismatch leaves the store usable. */
 int sqlite_checksum_verify(struct sqlite_store *s, const struct dtss_log_chunk *row);
+/* The same, but faster for the consecutive rows of one stream. Call sqlite_checksum_end() after the last of them. */
+int sqlite_checksum_verify_next(struct sqlite_store *s, const struct dtss_log_chunk *row);
+void sqlite_checksum_end(struct sqlite_store *s);
 
 /* ---- sqlite_read.c ---- */
 

@@ -19,6 +19,8 @@
 #define CHECKSUM_GET                                                                                                   \
 	"SELECT offset, size, crc FROM log_checksum WHERE fence = ?1 AND stream = ?2 AND offset <= ?3"                 \
 	" ORDER BY offset DESC LIMIT 1"
+#define CHECKSUM_FROM                                                                                                  \
+	"SELECT offset, size, crc FROM log_checksum WHERE fence = ?1 AND stream = ?2 AND offset >= ?3 ORDER BY offset"
 
 /* Prepares the statement if necessary, and steps it once. SQLITE_ERROR means that the table does not exist. */
 static int checksum_step(sqlite3 *db, const char *sql, sqlite3_stmt **st, const uint64_t *values, int count)
@@ -70,4 +72,23 @@ int sqlite_checksum_verify(struct sqlite_store *s, const struct dtss_log_chunk *
 
 	(void)sqlite3_reset(s->checksum_get); /* It repeats the error of the step. */
 	return rc == SQLITE_ROW || rc == SQLITE_DONE || rc == SQLITE_ERROR ? error : sqlite_fail(s, s->reader, rc);
+}
+
+/* A search for each row would take most of the time of reading thousands of small steps. */
+int sqlite_checksum_verify_next(struct sqlite_store *s, const struct dtss_log_chunk *row)
+{
+	const uint64_t values[] = { row->fence, row->stream, row->offset };
+	const int rc = sqlite3_stmt_busy(s->checksum_from) ?
+			       sqlite3_step(s->checksum_from) :
+			       checksum_step(s->reader, CHECKSUM_FROM, &s->checksum_from, values, 3);
+
+	if (rc == SQLITE_ROW && (uint64_t)sqlite3_column_int64(s->checksum_from, 0) == row->offset)
+		return checksum_contradicts(s->checksum_from, row) ? DTSS_E_CORRUPT : DTSS_OK;
+	sqlite_checksum_end(s);
+	return sqlite_checksum_verify(s, row);
+}
+
+void sqlite_checksum_end(struct sqlite_store *s)
+{
+	(void)sqlite3_reset(s->checksum_from); /* After an error, sqlite_checksum_verify() has tried again. */
 }

@@ -419,7 +419,8 @@ void sqlite_disconnect(struct sqlite_store *s)
 	}
 	(void)sqlite3_finalize(s->checksum_put);
 	(void)sqlite3_finalize(s->checksum_get);
-	s->checksum_put = s->checksum_get = NULL;
+	(void)sqlite3_finalize(s->checksum_from);
+	s->checksum_put = s->checksum_get = s->checksum_from = NULL;
 	sqlite_moved_close(s);
 	/* After a failed fsync nobody knows what the kernel still has of the WAL: the next process will read it again. */
 	if (s->failed && s->writer != NULL)

@@ -146,12 +146,40 @@ int sqlite_scan(struct sqlite_store *s, const struct dtss_scan *scan, struct dts
 
 /* ---- logs ---- */
 
-/* Copies what of the row is wanted; *got bytes from chunk->offset on are there already. */
-static int sqlite_log_take(struct sqlite_store *s, const struct dtss_log_chunk *chunk, size_t len, unsigned char *bytes,
-			   size_t *got)
+#define SQLITE_LOG_GROWTH 4
+
+struct sqlite_log_buffer {
+	unsigned char *bytes;
+	size_t len, cap;
+	size_t wanted; /* the most that len may become */
+};
+
+/* Most reads ask for a megabyte and find a few bytes. Allocating the megabyte would map and clear memory for each of them. */
+static int sqlite_log_add(struct sqlite_store *s, struct sqlite_log_buffer *b, const void *data, size_t len)
+{
+	const size_t needed = b->len + len;
+
+	if (needed > b->cap) {
+		const size_t cap = needed < b->wanted / SQLITE_LOG_GROWTH ? needed * SQLITE_LOG_GROWTH : b->wanted;
+		unsigned char *bytes = sqlite_bytes(s, cap);
+
+		if (bytes == NULL)
+			return DTSS_E_NOMEM;
+		if (b->len > 0)
+			memcpy(bytes, b->bytes, b->len);
+		b->bytes = bytes;
+		b->cap = cap;
+	}
+	memcpy(b->bytes + b->len, data, len);
+	b->len = needed;
+	return DTSS_OK;
+}
+
+/* Copies the part of the current row that is wanted. The buffer starts at chunk->offset. */
+static int sqlite_log_take(struct sqlite_store *s, const struct dtss_log_chunk *chunk, struct sqlite_log_buffer *b)
 {
 	sqlite3_stmt *st = s->statements[STATEMENT_LOG_FROM];
-	const uint64_t want = chunk->offset + *got;
+	const uint64_t want = chunk->offset + b->len;
 	struct dtss_log_chunk row = *chunk;
 	size_t size, skip;
 
@@ -163,42 +191,41 @@ static int sqlite_log_take(struct sqlite_store *s, const struct dtss_log_chunk *
 	if (row.data == NULL || want < row.offset || want - row.offset >= row.len)
 		return DTSS_OK;
 	skip = (size_t)(want - row.offset);
-	size = row.len - skip < len - *got ? row.len - skip : len - *got;
-	memcpy(bytes + *got, (const char *)row.data + skip, size);
-	*got += size;
-	return sqlite_checksum_verify(s, &row);
+	size = row.len - skip < b->wanted - b->len ? row.len - skip : b->wanted - b->len;
+	if (sqlite_log_add(s, b, (const char *)row.data + skip, size) < 0)
+		return DTSS_E_NOMEM;
+	return sqlite_checksum_verify_next(s, &row);
 }
 
 int sqlite_log_read(struct sqlite_store *s, const struct dtss_log_chunk *chunk, struct dtss_store_done *done)
 {
-	size_t len = chunk->len < contract_chunk_max(chunk) ? chunk->len : contract_chunk_max(chunk), got = 0;
+	struct sqlite_log_buffer b = { .wanted = chunk->len < contract_chunk_max(chunk) ? chunk->len :
+											  contract_chunk_max(chunk) };
 	sqlite3_stmt *st = s->statements[STATEMENT_LOG_FROM];
-	unsigned char *bytes = sqlite_bytes(s, len);
 	struct dtss_log_chunk end = { .fence = chunk->fence, .stream = chunk->stream };
 	int error = DTSS_OK, rc = sqlite3_bind_int64(st, 1, (sqlite3_int64)chunk->fence);
 
-	if (bytes == NULL)
-		return DTSS_E_NOMEM;
 	if (rc == SQLITE_OK)
 		rc = sqlite3_bind_int64(st, 2, chunk->stream);
 	if (rc == SQLITE_OK)
 		rc = sqlite3_bind_int64(st, 3, (sqlite3_int64)chunk->offset);
 	if (rc == SQLITE_OK)
 		rc = sqlite3_step(st);
-	while (rc == SQLITE_ROW && got < len && error == DTSS_OK) {
-		error = sqlite_log_take(s, chunk, len, bytes, &got);
+	while (rc == SQLITE_ROW && b.len < b.wanted && error == DTSS_OK) {
+		error = sqlite_log_take(s, chunk, &b);
 		rc = sqlite3_step(st);
 	}
+	sqlite_checksum_end(s);
 	(void)sqlite3_reset(st); /* says the same again */
 	if (rc != SQLITE_ROW && rc != SQLITE_DONE)
 		return sqlite_fail(s, s->reader, rc);
-	end.offset = chunk->offset + got;
-	if (error == DTSS_OK && got < len)
+	end.offset = chunk->offset + b.len;
+	if (error == DTSS_OK && b.len < b.wanted)
 		error = sqlite_checksum_verify(s, &end);
 	if (error < 0)
 		return error;
 	done->u.log = *chunk;
-	done->u.log.data = got > 0 ? bytes : NULL;
-	done->u.log.len = got;
+	done->u.log.data = b.bytes;
+	done->u.log.len = b.len;
 	return DTSS_OK;
 }

@@ -4,6 +4,7 @@
 #include "store/sqlite/sqlite.h"
 
 #define SQLITE_LOG_STREAM_MAX (DTSS_LOG_STREAM_MAX + DTSS_LOG_NOTICE_MAX + DTSS_LOG_TAIL_MAX)
+#define SQLITE_STEPS_ROW_MAX 32768
 #define SQLITE_WAL_BYTES_MAX 16384000 /* Then its pages are copied into the file. */
 /* A sync takes twice as long if the file has grown, so after this many commits the WAL is reused even if it is short. */
 #define SQLITE_WAL_COMMITS_MAX 200
@@ -188,27 +189,38 @@ static int sqlite_log_end(struct sqlite_store *s, const struct dtss_log_chunk *c
 	return rc == SQLITE_ROW || rc == SQLITE_DONE ? SQLITE_OK : rc;
 }
 
-static int sqlite_log_put(struct sqlite_store *s, const struct dtss_log_chunk *chunk, uint64_t end)
+static int sqlite_log_put_row(struct sqlite_store *s, const struct dtss_log_chunk *row)
 {
 	sqlite3_stmt *st = s->statements[STATEMENT_LOG_PUT];
-	size_t known = (size_t)(end - chunk->offset);
-	struct dtss_log_chunk row = *chunk;
-	int rc = sqlite_log_bind(st, chunk);
+	int rc = sqlite_log_bind(st, row);
 
-	DTSS_ASSERT(known < chunk->len);
-	row.offset = end;
-	row.data = (const char *)chunk->data + known;
-	row.len -= known;
 	if (rc == SQLITE_OK)
-		rc = sqlite_checksum_put(s, &row);
+		rc = sqlite_checksum_put(s, row);
 	if (rc == SQLITE_OK)
-		rc = sqlite3_bind_int64(st, 3, (sqlite3_int64)end);
+		rc = sqlite3_bind_int64(st, 3, (sqlite3_int64)row->offset);
 	if (rc == SQLITE_OK)
-		rc = sqlite3_bind_blob64(st, 4, row.data, row.len, SQLITE_STATIC);
-	s->group_bytes += row.len;
-	if (chunk->fence > s->logged && chunk->fence <= INT64_MAX) /* no input */
-		s->logged = chunk->fence;
+		rc = sqlite3_bind_blob64(st, 4, row->data, row->len, SQLITE_STATIC);
+	s->group_bytes += row->len;
+	if (row->fence > s->logged && row->fence <= INT64_MAX) /* no input */
+		s->logged = row->fence;
 	return rc == SQLITE_OK ? sqlite_run(s, STATEMENT_LOG_PUT) : rc;
+}
+
+/* A search in the table loads each row that it passes, so one large row of steps would slow down every later append. */
+static int sqlite_log_put(struct sqlite_store *s, const struct dtss_log_chunk *chunk, uint64_t end)
+{
+	const size_t row_max = chunk->stream == DTSS_LOG_STEPS ? SQLITE_STEPS_ROW_MAX : SIZE_MAX;
+	struct dtss_log_chunk row = *chunk;
+	int rc = SQLITE_OK;
+
+	DTSS_ASSERT(end - chunk->offset < chunk->len);
+	for (size_t at = (size_t)(end - chunk->offset); rc == SQLITE_OK && at < chunk->len; at += row.len) {
+		row.offset = chunk->offset + at;
+		row.data = (const char *)chunk->data + at;
+		row.len = chunk->len - at < row_max ? chunk->len - at : row_max;
+		rc = sqlite_log_put_row(s, &row);
+	}
+	return rc;
 }
 
 static int sqlite_log_append(struct sqlite_store *s, const struct dtss_store_op *op, struct sqlite_op *o)

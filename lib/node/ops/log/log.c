@@ -159,6 +159,8 @@ void node_op_log_read(struct dtss_node *n, struct dtss_time now, struct node_req
 	OP_LOG(r).chunk.data = NULL;
 	if (OP_LOG(r).chunk.stream == DTSS_LOG_RESULT)
 		node_result_begin_read(r);
+	if (OP_LOG(r).chunk.stream == DTSS_LOG_STEPS)
+		node_steps_begin_read(r);
 	rc = dtss_sched_task_get(n->sched, r->task, &view);
 	if (rc == DTSS_E_NOT_FOUND)
 		node_lookup(n, r);
@@ -313,8 +315,11 @@ static void log_resume(struct dtss_node *n, struct dtss_time now, struct node_re
 	}
 	r->answer.u.log.offset = done->u.log.offset;
 	if (done->result == 0 && done->type == DTSS_STORE_LOG_READ) {
-		r->answer.u.log.data = keep_bytes(&r->keep, done->u.log.data, done->u.log.len);
+		uint8_t *data = keep_bytes(&r->keep, done->u.log.data, done->u.log.len);
+
+		r->answer.u.log.data = data;
 		r->answer.u.log.len = done->u.log.len;
+		node_steps_hide_messages(r, data);
 	}
 	node_answer(n, r, done->result, r->seq);
 }

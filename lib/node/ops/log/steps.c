@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdlib.h>
 #include <string.h>
+#include <dtss/durable.h>
 #include "node/ops/log/append.h"
 #include "node/ops/ops.h"
 
@@ -11,7 +12,7 @@
  */
 struct node_steps {
 	uint64_t *fences;
-	size_t left; /* to look at */
+	size_t left;         /* to look at */
 	uint64_t live_fence; /* under which the live attempt stores its steps, or 0 */
 	dtss_task_id before;
 	const char *try; /* DTSS_LABEL_TRY, which a rerun changes and a retry does not */
@@ -29,6 +30,7 @@ int node_steps_is_searching(const struct node_request *r)
 static void steps_answer_empty(struct dtss_node *n, struct node_request *r)
 {
 	r->answer.u.log.offset = OP_LOG(r).steps->offset;
+	node_steps_hide_messages(r, NULL);
 	OP_LOG(r).steps = NULL;
 	node_answer(n, r, 0, r->seq);
 }
@@ -134,4 +136,41 @@ int node_steps_go_on(struct dtss_node *n, struct node_request *r, const struct d
 		steps_look(n, r);
 	}
 	return 1;
+}
+
+/* ---- readers ---- */
+
+/* The record of a message is shorter than this. */
+#define STEPS_MESSAGE_RECORD_MAX (DTSS_MESSAGE_VALUE_LEN_MAX + DTSS_STEPS_CHUNK_MAX - DTSS_JOB_STEP_LEN_MAX)
+
+/* Records can be found only from the start of the stream, and the last one that the page touches must be whole. */
+void node_steps_begin_read(struct node_request *r)
+{
+	struct dtss_log_chunk *chunk = &OP_LOG(r).chunk;
+
+	if (r->principal == NULL || r->principal->role != DTSS_ROLE_READER || chunk->offset >= DTSS_JOB_STEPS_BYTES_MAX)
+		return;
+	OP_LOG(r).hides_messages = 1;
+	OP_LOG(r).page_offset = (uint32_t)chunk->offset;
+	OP_LOG(r).page_len = (uint32_t)chunk->len;
+	chunk->len += (size_t)chunk->offset + STEPS_MESSAGE_RECORD_MAX;
+	chunk->offset = 0;
+}
+
+void node_steps_hide_messages(struct node_request *r, uint8_t *data)
+{
+	const size_t len = data != NULL ? r->answer.u.log.len : 0, from = OP_LOG(r).page_offset;
+	struct dtss_step_record record = { .size = sizeof record };
+	size_t used;
+
+	if (!OP_LOG(r).hides_messages)
+		return;
+	for (size_t at = 0; at < len && dtss_step_record_decode(data + at, len - at, &record, &used) == 0; at += used)
+		if (record.kind == DTSS_STEP_WAIT && record.verdict == DTSS_VERDICT_MESSAGE)
+			memset(data + at + used - record.value_len, 0, record.value_len);
+	r->answer.u.log.offset = from;
+	r->answer.u.log.data = from < len ? data + from : NULL;
+	r->answer.u.log.len = from < len ? len - from : 0;
+	if (r->answer.u.log.len > OP_LOG(r).page_len)
+		r->answer.u.log.len = OP_LOG(r).page_len;
 }

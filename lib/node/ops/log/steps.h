@@ -22,4 +22,11 @@ void node_steps_none(struct dtss_node *n, struct node_request *r);
 /* Takes the result of a read of the search. Returns 1 if the search goes on or has answered, and 0 if this is the stream. */
 int node_steps_go_on(struct dtss_node *n, struct node_request *r, const struct dtss_store_done *done);
 
+/* A principal with the role reader sees no payloads, so it must not see the values of received messages either. */
+
+/* Widens the read of steps in OP_LOG(r).chunk for such a principal. */
+void node_steps_begin_read(struct node_request *r);
+/* Overwrites those values with zeros, and cuts the response to the requested page. data is the response's, or NULL. */
+void node_steps_hide_messages(struct node_request *r, uint8_t *data);
+
 #endif

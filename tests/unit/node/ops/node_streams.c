@@ -386,6 +386,37 @@ START_TEST(the_limits_refuse_an_append_and_lose_nothing)
 }
 END_TEST
 
+START_TEST(a_reader_sees_no_message_in_any_page)
+{
+	static const struct dtss_principal reader = { .size = sizeof reader, .name = "r", .role = DTSS_ROLE_READER };
+	struct dtss_step_record wait = { .size = sizeof wait,
+					 .name = "#receive/pin#1",
+					 .kind = DTSS_STEP_WAIT,
+					 .verdict = DTSS_VERDICT_MESSAGE,
+					 .message_name = "pin",
+					 .value = "secret",
+					 .value_len = 6 };
+	struct dtss_request request = rig_request(DTSS_REQUEST_LOG_READ);
+
+	steps_len = dtss_step_record_encode(&wait, steps, sizeof steps);
+	ck_assert_int_eq(append(DTSS_LOG_STEPS, 0, steps, steps_len), 0);
+	ck_assert_int_eq(record(DTSS_STEP_VALUE, 10), 0);
+	expect_steps();
+	wait.value = "\0\0\0\0\0\0";
+	(void)dtss_step_record_encode(&wait, steps, sizeof steps);
+	request.principal = &reader;
+	request.u.log_read.task = id;
+	request.u.log_read.attempt = (uint32_t)_i;
+	for (size_t at = 0; at <= steps_len; at++) {
+		request.u.log_read.chunk = (struct dtss_log_chunk){ .stream = DTSS_LOG_STEPS, .offset = at, .len = 1 };
+		ck_assert_int_eq(rig_ask(&r, &request, &answer), 0);
+		ck_assert_uint_eq(answer.u.log.offset, at);
+		ck_assert_uint_eq(answer.u.log.len, at < steps_len);
+		ck_assert(at == steps_len || *(const char *)answer.u.log.data == steps[at]);
+	}
+}
+END_TEST
+
 START_TEST(an_append_after_removed_steps_is_refused)
 {
 	const dtss_task_id first = id;
@@ -440,6 +471,7 @@ Suite *suite_unit_node_streams(void)
 	tcase_add_test(tcase, no_page_comes_from_a_longer_earlier_stream);
 	tcase_add_test(tcase, an_ended_run_cannot_append_to_the_stream_that_it_continued);
 	tcase_add_test(tcase, the_limits_refuse_an_append_and_lose_nothing);
+	tcase_add_loop_test(tcase, a_reader_sees_no_message_in_any_page, 0, 2);
 	tcase_add_test(tcase, an_append_after_removed_steps_is_refused);
 	tcase_add_test(tcase, retention_keeps_the_steps_that_a_waiting_retry_inherits);
 	suite_add_tcase(suite, tcase);
