@@ -57,7 +57,8 @@ static void complete_chunk(struct lane_op *o, uint64_t stored, int repeated)
 		o->done.result = DTSS_E_OFFSET;
 	else if (chunk->offset + chunk->len > STREAM_MAX)
 		o->done.result = DTSS_E_TOO_BIG;
-	else if (chunk->offset + chunk->len > stored || repeated)
+	else if (chunk->offset + chunk->len > stored ||
+		 (repeated && chunk->len > 0)) /* An empty chunk asks for the length. */
 		o->done.u.log.offset = chunk->offset + chunk->len;
 }
 
