@@ -13,6 +13,7 @@ struct outbox_made {
 	const char *sql, *read_only_sql, *prune_sql;
 	uint32_t after_refs;
 	uint64_t held_rows;
+	uint32_t sends;
 };
 static const struct json_field made_fields[] = {
 	{ JSON_MEMBER(struct outbox_made, sql), .kind = &kind_text, .flags = JSON_REQUIRED,
@@ -25,6 +26,8 @@ static const struct json_field made_fields[] = {
 	  .about = "True if a row can depend on earlier rows; absent before release 0.4" },
 	{ JSON_MEMBER(struct outbox_made, held_rows), .kind = &kind_number,
 	  .about = "Number of rows that are held because another store may have run them, as far as is known yet" },
+	{ JSON_MEMBER(struct outbox_made, sends), .kind = &kind_truth,
+	  .about = "True if a row can send a message to a job; absent before release 0.10" },
 };
 const struct json_shape api_outbox_made = { JSON_SHAPE("Outbox", made_fields, struct outbox_made), .tolerant = 1 };
 
@@ -133,7 +136,7 @@ static int add_outbox(const struct exchange *x, struct outbox_status *ret_status
 void api_outbox(struct exchange *x)
 {
 	char prune[256];
-	struct outbox_made made = { OUTBOX_SQL, OUTBOX_READ_ONLY_SQL, prune, 1, 0 };
+	struct outbox_made made = { OUTBOX_SQL, OUTBOX_READ_ONLY_SQL, prune, 1, 0, 1 };
 	struct outbox_status status;
 	struct problem p;
 

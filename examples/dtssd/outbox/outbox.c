@@ -191,11 +191,20 @@ static int conflicts_with_itself(const struct outbox_batch *batch)
 	return batch->specs[0].key == batch->rows[0].key && batch->specs[0].start_deadline_ms != 0;
 }
 
+static void describe_refusal(struct problem *p, int rc, const struct dtss_problem *why)
+{
+	if (!why->field || !why->field[0])
+		problem_set(p, rc, "%s", dtss_strerror(rc));
+	else if (rc == DTSS_E_DENIED)
+		problem_set(p, rc, "permission denied: %s", why->expected);
+	else
+		problem_set(p, rc, "%s: expected %s", why->field, why->expected);
+}
+
 /* A submit is all or nothing, so a refused batch is halved until it fits or its first row is to blame. */
 static int take_batch(struct outboxes *o, struct outbox *box)
 {
 	struct dtss_answer answer;
-	const struct dtss_problem *why = &answer.problem;
 	size_t count = o->batch.count;
 	int rc = outbox_table_prepare(&box->table, &o->batch);
 
@@ -217,15 +226,77 @@ static int take_batch(struct outboxes *o, struct outbox *box)
 		problem_set(&o->batch.problem, rc,
 			    "key: \"%s\" already belongs to task %llu, which is a different task",
 			    o->batch.specs[0].key, (unsigned long long)answer.u.submit.conflict.v);
-	else if (why->field && why->field[0])
-		problem_set(&o->batch.problem, rc, "%s: %s%s", rc == DTSS_E_DENIED ? "permission denied" : why->field,
-			    rc == DTSS_E_DENIED ? "" : "expected ", why->expected);
 	else
-		problem_set(&o->batch.problem, rc, "%s", dtss_strerror(rc));
+		describe_refusal(&o->batch.problem, rc, &answer.problem);
 	if (rc != DTSS_E_FULL)
 		return rc;
 	stall(box, &o->batch);
 	return 0;
+}
+
+/* The context of a courier. */
+struct delivery {
+	struct outboxes *outboxes;
+	struct outbox_table *table;
+	int64_t row;
+};
+
+static int delivery_find_ref(void *ctx, const char *ref, uint64_t *ret_task)
+{
+	const struct delivery *d = ctx;
+
+	return outbox_table_find_ref(d->table, d->row, ref, ret_task);
+}
+
+static int delivery_ask(void *ctx, const struct dtss_request *request, struct outbox_reply *ret_reply)
+{
+	const struct delivery *d = ctx;
+	struct dtss_request own = *request;
+	struct dtss_answer answer;
+	const int rc = ask(d->outboxes, &own, &answer);
+
+	answer.result = rc;
+	outbox_reply_keep(ret_reply, &answer);
+	if (rc != 0)
+		describe_refusal(&ret_reply->problem, rc, &answer.problem);
+	return rc;
+}
+
+static int delivery_may_submit(void *ctx, const char *queue, const char *key)
+{
+	const struct delivery *d = ctx;
+
+	(void)queue, (void)key;
+	return d->table->has_skipped_task;
+}
+
+/* A message that fails ends the batch. It is rejected when it is the first of the next one. */
+static int send_batch(struct outboxes *o, struct outbox *box)
+{
+	struct delivery d = { o, &box->table, 0 };
+	const struct outbox_courier courier = {
+		{ delivery_find_ref, &d }, delivery_ask, delivery_may_submit, &box->table.blocked
+	};
+	struct outbox_batch *batch = &o->batch;
+	dtss_task_id recipients[OUTBOX_SENDS_MAX];
+	size_t sent;
+	int rc = 0;
+
+	for (sent = 0; sent < batch->count; sent++) {
+		d.row = batch->names[sent].id;
+		rc = outbox_deliver(&courier, &batch->rows[sent].task.message, batch->names[sent].ref,
+				    &recipients[sent], &batch->problem);
+		if (rc != 0)
+			break;
+	}
+	if (rc == DTSS_E_AGAIN) {
+		box->table.stall.since_ns = dtss_now().mono_ns;
+		snprintf(box->stalled, sizeof box->stalled, "%s", batch->problem.sentence);
+	}
+	if (sent > 0)
+		return accept_rows(o, box, recipients, sent);
+	batch->last = 0;
+	return rc == DTSS_E_AGAIN ? 0 : DTSS_E_INVALID;
 }
 
 static void describe_held(const struct outbox *box, struct problem *ret)
@@ -256,7 +327,7 @@ static int advance(struct outboxes *o, struct outbox *box)
 	if (atomic_load(&o->removed)) /* The rows may have been committed after this outbox was removed. */
 		return 1;
 	if (rc == 0 && o->batch.count > 0)
-		rc = take_batch(o, box);
+		rc = outbox_task_is_message(&o->batch.rows[0].task) ? send_batch(o, box) : take_batch(o, box);
 	if (refused_for_good(rc))
 		rc = reject_row(o, box);
 	if (rc != 0)
@@ -269,7 +340,7 @@ static int advance(struct outboxes *o, struct outbox *box)
 	if (table->account.decision != OUTBOX_UNDECIDED)
 		return outbox_table_settle_held(table) == 0;
 	log_held(box);
-	if (table->stall.count == 0)
+	if (table->stall.count == 0 && !outbox_blocked_any(&table->blocked))
 		box->stalled[0] = '\0';
 	if (outbox_stall_due(&table->stall)) {
 		outbox_table_rewind(table);
@@ -337,6 +408,12 @@ static void remember(struct outboxes *o, const char *path)
 	log_line(LOG_INFO, "watching the outbox in %s", path);
 }
 
+static void outbox_free(struct outbox *box)
+{
+	outbox_blocked_clear(&box->table.blocked);
+	free(box);
+}
+
 static void forget_unlisted(struct outboxes *o, const struct outbox_list *list)
 {
 	for (struct outbox **link = &o->list, *box; (box = *link);) {
@@ -346,7 +423,7 @@ static void forget_unlisted(struct outboxes *o, const struct outbox_list *list)
 		}
 		log_line(LOG_INFO, "no longer watching the outbox in %s", box->path);
 		*link = box->next;
-		free(box);
+		outbox_free(box);
 	}
 }
 
@@ -593,7 +670,7 @@ void outboxes_close(struct outboxes *o)
 		pthread_join(o->thread, NULL);
 	for (struct outbox *box = o->list, *next; box; box = next) {
 		next = box->next;
-		free(box);
+		outbox_free(box);
 	}
 	outbox_ledger_close(&o->ledger);
 	pthread_mutex_destroy(&o->lock);

@@ -7,6 +7,7 @@
 
 #define LABEL_REFUSED "dtss:refused"
 #define NAME_UNKNOWN "dtss_outbox" /* for a row that has neither a name nor a command */
+#define NAME_MESSAGE "dtss_send"
 
 static void take_if_valid(struct dtss_task_spec *spec, const struct dtss_task_spec *changed)
 {
@@ -78,6 +79,10 @@ static void add_names(struct dtss_task_spec *spec, const json_t *object)
 	const json_t *queue = json_object_get(object, "queue");
 	struct dtss_task_spec changed = *spec;
 
+	if (json_object_get(object, OUTBOX_SEND)) { /* It has no queue of its own. */
+		spec->name = NAME_MESSAGE;
+		return;
+	}
 	changed.name = json_string_value(json_object_get(object, "name"));
 	take_if_valid(spec, &changed);
 	if (!spec->name && spec->argc == 0)

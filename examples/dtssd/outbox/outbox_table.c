@@ -68,6 +68,11 @@ static int find_ref(void *ctx, const char *ref, uint64_t *ret_task)
 	return *ret_task != 0 ? 0 : DTSS_E_NOT_FOUND;
 }
 
+int outbox_table_find_ref(struct outbox_table *table, int64_t row, const char *ref, uint64_t *ret_task)
+{
+	return find_ref(&(struct lookup){ table, row, table->has_skipped_task, 0 }, ref, ret_task);
+}
+
 /* Only the rows of a read-only outbox have a creation time. */
 static uint64_t row_age_ms(const struct outbox_row_name *name)
 {
@@ -102,6 +107,11 @@ static int row_read(struct outbox_row *row, struct outbox_row_name name, sqlite3
 			      &(struct outbox_refs){ find_ref, lookup }, ret_spec);
 	if (rc != 0)
 		return rc;
+	if (outbox_task_is_message(&row->task)) {
+		row->task.message.send.value = sqlite3_value_blob(row->payload);
+		row->task.message.send.value_len = (size_t)sqlite3_value_bytes(row->payload);
+		return 0;
+	}
 	if (ret_spec->start_deadline_ms != 0)
 		outbox_task_age(ret_spec, row_age_ms(&name));
 	snprintf(row->key, sizeof row->key, "outbox-%s", name.ref);
@@ -151,6 +161,18 @@ static int hold(struct outbox_table *table, const struct outbox_row_name *name)
 	return 1;
 }
 
+/* Returns 1 if the valid row that follows the batch can be part of it. */
+static int batch_takes_next(const struct outbox_table *table, const struct outbox_batch *batch)
+{
+	const struct outbox_task *next = &batch->rows[batch->count].task;
+
+	if (outbox_task_is_message(next) != outbox_task_is_message(&batch->rows[0].task))
+		return 0;
+	if (outbox_task_is_message(next))
+		return batch->count < OUTBOX_SENDS_MAX && !outbox_blocked_has(&table->blocked, &next->message);
+	return !outbox_stall_has(&table->stall, batch->specs[batch->count].queue);
+}
+
 /*
  * Adds the current row to the batch, or passes over it if the batch is still empty. Returns 1 to continue, 0 if the batch
  * ends before this row, or an error. A bad row ends the batch, and is rejected when it is the first of the next.
@@ -174,15 +196,15 @@ static int batch_add(struct outbox_table *table, struct outbox_batch *batch, sql
 		return ledger_failed(table);
 	done = done || hold(table, name);
 	if (!done) {
-		struct lookup lookup = { table, name->id, batch->count > 0 || table->stall.skipped > 0, 0 };
+		struct lookup lookup = { table, name->id, batch->count > 0 || table->has_skipped_task, 0 };
 
 		rc = row_read(row, *name, select, &lookup, &batch->specs[batch->count]);
-		if (rc == 0 ? !outbox_stall_has(&table->stall, batch->specs[batch->count].queue) :
-			      rc != DTSS_E_AGAIN && batch->count == 0) {
+		if (rc == 0 ? batch_takes_next(table, batch) : rc != DTSS_E_AGAIN && batch->count == 0) {
 			batch->problem = row->task.reader.problem;
 			batch->count++;
 			return rc == 0 ? 1 : rc;
 		}
+		table->has_skipped_task |= batch->count == 0 && !outbox_task_is_message(&row->task);
 		row_clear(row);
 		if (lookup.error != 0)
 			return lookup.error;
@@ -214,7 +236,7 @@ static int batch_fill(struct outbox_table *table, struct outbox_batch *batch)
 
 		batch->last = step == SQLITE_DONE;
 		rc = step == SQLITE_ROW ? batch_add(table, batch, select) : batch->last ? 0 : file_failed(table);
-		if (rc == 1 && batch->count > 0)
+		if (rc == 1 && batch->count > 0 && !outbox_task_is_message(&batch->rows[0].task))
 			bytes += (size_t)sqlite3_column_bytes(select, COLUMN_TASK) +
 				 batch->specs[batch->count - 1].payload_len;
 	}
@@ -230,6 +252,8 @@ static int load_account(struct outbox_table *table)
 	if (!table->resumed) {
 		table->from = table->account.position;
 		table->stall.skipped = table->from != 0;
+		/* The rows before that one are unknown, and later messages must not overtake them. */
+		table->has_skipped_task = table->blocked.is_everyone = table->from != 0;
 		table->resumed = 1;
 	}
 	return 0;
@@ -276,6 +300,8 @@ void outbox_table_rewind(struct outbox_table *table)
 {
 	table->stall.count = 0;
 	table->stall.skipped = 0;
+	table->has_skipped_task = 0;
+	outbox_blocked_clear(&table->blocked);
 }
 
 /* ---- writing ---- */

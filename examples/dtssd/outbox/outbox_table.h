@@ -2,6 +2,7 @@
 #ifndef DTSSD_OUTBOX_TABLE_H
 #define DTSSD_OUTBOX_TABLE_H
 
+#include "dtssd/outbox/outbox_delivery.h"
 #include "dtssd/outbox/outbox_file.h"
 #include "dtssd/outbox/outbox_ledger.h"
 #include "dtssd/outbox/outbox_rejection.h"
@@ -35,7 +36,9 @@ struct outbox_table {
 	struct outbox_ledger *ledger;
 	struct outbox_account account;
 	struct outbox_stall stall;
-	int resumed; /* The pass that the last scheduler had begun was taken up. */
+	struct outbox_blocked blocked;
+	int has_skipped_task; /* 1: this pass may have left a row waiting that is no message. */
+	int resumed;          /* The pass that the last scheduler had begun was taken up. */
 	int read_only;
 	int64_t oldest;    /* the lowest ID in the table */
 	int64_t keep_from; /* The ledger may forget the rows below this ID. 0: not known yet */
@@ -51,7 +54,10 @@ struct outbox_row {
 	char key[48];
 };
 
-/* The next rows to submit. Their IDs have no gaps, so that a receipt names them by the first and their count. */
+/*
+ * The next rows, which are all tasks or all messages. Their IDs have no gaps, so that a receipt names them by the first and their
+ * count.
+ */
 struct outbox_batch {
 	size_t count;
 	int last;               /* No row follows the batch. */
@@ -67,6 +73,8 @@ struct outbox_batch {
  */
 int outbox_table_read(struct outbox_table *table, struct outbox_batch *ret_batch);
 void outbox_batch_clear(struct outbox_batch *batch);
+/* Looks up a ref for the row with this ID, as in struct outbox_refs. The file must be open. */
+int outbox_table_find_ref(struct outbox_table *table, int64_t row, const char *ref, uint64_t *ret_task);
 /* Call this before submitting a batch. It and the following functions return 0 or DTSS_E_AGAIN. */
 int outbox_table_prepare(struct outbox_table *table, const struct outbox_batch *batch);
 /* Records the batch's problem as the verdict on its first row, and replaces that row's specification and key by a stand-in's. */

@@ -137,6 +137,8 @@ int outbox_task_read(struct outbox_task *task, const char *text, size_t len, int
 	task->json = json_read_text(&task->reader, text, len);
 	if (!task->json)
 		return task->reader.problem.code;
+	if (json_object_get(task->json, OUTBOX_SEND))
+		return outbox_message_read(&task->message, task->json, &task->reader.problem);
 	if (json_object_get(task->json, "owner"))
 		return problem_field(&task->reader.problem, DTSS_E_INVALID, "owner",
 				     "none, because a row cannot choose its owner");

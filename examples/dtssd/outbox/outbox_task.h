@@ -3,6 +3,7 @@
 #define DTSSD_OUTBOX_TASK_H
 
 #include "common/json/json.h"
+#include "dtssd/outbox/outbox_message.h"
 
 /* The JSON of one outbox row. It owns the memory that the row's specification points to. */
 struct outbox_task {
@@ -10,7 +11,14 @@ struct outbox_task {
 	json_t *json;
 	size_t first_ref; /* the index in "after" of the first task of "after_refs" */
 	size_t ref_count;
+	struct outbox_message message;
 };
+
+/* Returns 1 if the row was read, and is a message instead of a task. */
+static inline int outbox_task_is_message(const struct outbox_task *task)
+{
+	return task->message.send.name != NULL;
+}
 
 /* Looks up the earlier rows that "after_refs" names. */
 struct outbox_refs {
@@ -21,7 +29,7 @@ struct outbox_refs {
 
 /*
  * The task must be zeroed or cleared, and must be cleared afterwards. The caller adds the payload. Without refs, a row that
- * has "after_refs" is rejected.
+ * has "after_refs" is rejected. A message leaves *ret_spec unchanged.
  */
 int outbox_task_read(struct outbox_task *task, const char *text, size_t len, int has_payload,
 		     const struct outbox_refs *refs, struct dtss_task_spec *ret_spec);

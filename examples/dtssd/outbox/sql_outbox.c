@@ -35,7 +35,7 @@ struct sql_outbox {
 	int stop, has_stopped;
 	const struct dtss_request *request; /* for the main thread to take */
 	uint64_t request_epoch;             /* in which its rows were read */
-	struct problem *outcome;            /* NULL: no response is awaited */
+	struct outbox_reply *outcome;       /* NULL: no response is awaited */
 	struct lookup lookups[LOOKUPS_MAX];
 };
 
@@ -62,20 +62,20 @@ static int leads(void *ctx, uint64_t epoch)
 	return same;
 }
 
-static int submit(void *ctx, uint64_t epoch, const struct dtss_request *request, struct problem *ret_problem)
+static int ask(void *ctx, uint64_t epoch, const struct dtss_request *request, struct outbox_reply *ret_reply)
 {
 	struct sql_outbox *o = ctx;
 
-	ret_problem->code = DTSS_E_NOT_LEADER;
+	ret_reply->problem.code = DTSS_E_NOT_LEADER;
 	pthread_mutex_lock(&o->lock);
 	o->request = request;
 	o->request_epoch = epoch;
-	o->outcome = ret_problem;
+	o->outcome = ret_reply;
 	wakeup_send(&o->wakeup);
 	while (o->outcome && !o->stop)
 		pthread_cond_wait(&o->changed, &o->lock);
 	pthread_mutex_unlock(&o->lock);
-	return ret_problem->code;
+	return ret_reply->problem.code;
 }
 
 /* The caller holds the lock. */
@@ -118,7 +118,7 @@ static void *run(void *ctx)
 
 /* ---- the main thread ---- */
 
-static void respond(struct sql_outbox *o, const struct problem *outcome)
+static void respond(struct sql_outbox *o, const struct outbox_reply *outcome)
 {
 	pthread_mutex_lock(&o->lock);
 	*o->outcome = *outcome;
@@ -129,17 +129,21 @@ static void respond(struct sql_outbox *o, const struct problem *outcome)
 
 void sql_outbox_answered(struct sql_outbox *o, const struct server *s, const struct dtss_answer *answer)
 {
-	struct problem p = { 0 };
+	const int is_submit = answer->type == DTSS_REQUEST_SUBMIT;
+	struct outbox_reply reply = { .task.v = 0 };
 
 	if (!o)
 		return;
-	if (answer->result == DTSS_E_CONFLICT && answer->u.submit.conflict.v != 0)
-		problem_set(&p, DTSS_E_CONFLICT, "key: already used for task %llu, which has a different specification",
+	if (is_submit && answer->result == DTSS_E_CONFLICT && answer->u.submit.conflict.v != 0)
+		problem_set(&reply.problem, DTSS_E_CONFLICT,
+			    "key: already used for task %llu, which has a different specification",
 			    (unsigned long long)answer->u.submit.conflict.v);
 	else if (answer->result != 0)
-		problem_of_answer(&p, s, answer, -1);
-	outbox_log_warnings(s->node, answer);
-	respond(o, &p);
+		problem_of_answer(&reply.problem, s, answer, -1);
+	if (is_submit)
+		outbox_log_warnings(s->node, answer);
+	outbox_reply_keep(&reply, answer);
+	respond(o, &reply);
 }
 
 /* Rows that were read in an earlier epoch are not submitted, because another leader may have accepted them since. */
@@ -170,7 +174,7 @@ void sql_outbox_step(struct sql_outbox *o, struct server *s)
 	known = auth_update(s->auth);
 	request.principal = caller_of_outbox(s->auth);
 	if (o->request_epoch != epoch || !known || dtss_node_request(s->node, s->now, &request) != 0)
-		respond(o, &(struct problem){ .code = DTSS_E_AGAIN });
+		respond(o, &(struct outbox_reply){ .problem.code = DTSS_E_AGAIN });
 }
 
 void sql_outbox_find(struct sql_outbox *o, struct sql_lookup *row)
@@ -218,7 +222,7 @@ int sql_outbox_open(struct sql_outbox **ret_outbox, const char *conninfo, const 
 		return DTSS_E_NOMEM;
 	pthread_mutex_init(&o->lock, NULL);
 	o->clock = wakeup_condition_init(&o->changed);
-	o->reader = sql_reader_open(conninfo, schema ? schema : "dtss", &(struct sql_leader){ leads, submit, o });
+	o->reader = sql_reader_open(conninfo, schema ? schema : "dtss", &(struct sql_leader){ leads, ask, o });
 	sigfillset(&all); /* Signals are for the main thread. */
 	pthread_sigmask(SIG_SETMASK, &all, &before);
 	started = wakeup_open(&o->wakeup) == 0 && o->reader && pthread_create(&o->thread, NULL, run, o) == 0;

@@ -18,6 +18,8 @@
  * has no task. The next page is read only after the outcome of the last submit is known, or in a new epoch.
  *
  * A rejected row first gets only its error. It is then read again, and its stand-in is submitted like the task of any other row.
+ *
+ * The messages of a page are sent after its tasks have been submitted, because those may be the recipients.
  */
 #define CLIENT "dtss.submit" /* lib/store/postgres/outbox.c knows the receipt by this name. */
 #define IDLE_MS 40
@@ -36,9 +38,11 @@ struct sql_reader {
 	int failed;              /* The last failure was logged. */
 
 	struct outbox_stall stall;
-	struct text full_queues;           /* the elements of a bytea[] literal */
+	struct text full_queues; /* the elements of a bytea[] literal */
+	struct outbox_blocked blocked;
+	struct text blocked_rows;          /* the elements of a bigint[] literal */
 	struct sql_position full_position; /* before the first skipped row */
-	uint64_t full_ns;                  /* when a queue was last found full */
+	uint64_t full_ns;                  /* when a queue was last found full, or a recipient blocked */
 	uint64_t slowest_read_ns;
 
 	struct sql_page page;
@@ -49,29 +53,31 @@ struct sql_reader {
 	/* These are unfinished JSON objects that map row IDs to messages. */
 	struct text verdicts;
 	struct text unreported; /* rows whose stand-in no queue accepts */
+	struct text recipients; /* It maps the rows that were sent to task IDs instead. */
+	uint64_t message_row;   /* the ID of the row that is being sent */
 };
 
 /* ---- rows that are not accepted ---- */
 
-static void add_reason(struct text *reasons, uint64_t id, const char *reason)
+static void add_outcome(struct text *outcomes, uint64_t id, const char *outcome)
 {
 	char name[24];
 
 	(void)snprintf(name, sizeof name, "%" PRIu64, id);
-	if (reasons->len == 0)
-		text_open(reasons, '{');
-	text_put_string(reasons, name, reason);
+	if (outcomes->len == 0)
+		text_open(outcomes, '{');
+	text_put_string(outcomes, name, outcome);
 }
 
-static int write_reasons(struct sql_reader *r, struct text *reasons, int (*write)(struct sql_table *, const char *))
+static int write_outcomes(struct sql_reader *r, struct text *outcomes, int (*write)(struct sql_table *, const char *))
 {
 	int rc = 0;
 
-	if (reasons->len > 0) {
-		text_add(reasons, "}", sizeof "}");
-		rc = reasons->failed ? DTSS_E_NOMEM : write(&r->table, reasons->bytes);
+	if (outcomes->len > 0) {
+		text_add(outcomes, "}", sizeof "}");
+		rc = outcomes->failed ? DTSS_E_NOMEM : write(&r->table, outcomes->bytes);
 	}
-	text_fini(reasons);
+	text_fini(outcomes);
 	return rc;
 }
 
@@ -80,7 +86,7 @@ static void reject(struct sql_reader *r, const struct sql_row *row, const struct
 	if (row->verdict) {
 		log_line(LOG_ERROR, "cannot create a failed task for a rejected row of %s.submit(): %s",
 			 r->table.schema, p->sentence);
-		add_reason(&r->unreported, row->id, row->verdict);
+		add_outcome(&r->unreported, row->id, row->verdict);
 		return;
 	}
 	if (dtss_now().mono_ns >= r->quiet_until_ns) {
@@ -89,7 +95,12 @@ static void reject(struct sql_reader *r, const struct sql_row *row, const struct
 			 "rejected a task from %s.submit(): %s; the view %s.submission_states lists all rejections",
 			 r->table.schema, p->sentence, r->table.schema);
 	}
-	add_reason(&r->verdicts, row->id, p->sentence);
+	add_outcome(&r->verdicts, row->id, p->sentence);
+}
+
+static int skips_rows(const struct sql_reader *r)
+{
+	return r->stall.count > 0 || r->blocked_rows.len > 0;
 }
 
 /* Further reads leave out the queue's rows, so that they stay in order and hold up no other queue. */
@@ -98,7 +109,7 @@ static void skip_queue(struct sql_reader *r, const char *queue, const struct pro
 	const char *start = r->stall.count == 0 ? "\\\\x" : ",\\\\x";
 	char hex[3];
 
-	if (r->stall.count == 0)
+	if (!skips_rows(r))
 		r->full_position = r->position;
 	text_add(&r->full_queues, start, strlen(start));
 	for (const char *c = queue; *c; c++) {
@@ -111,33 +122,55 @@ static void skip_queue(struct sql_reader *r, const char *queue, const struct pro
 			 p->sentence);
 }
 
-static void retry_full_queues(struct sql_reader *r)
+/* Likewise, for the messages that name the same recipient as this row. */
+static void skip_recipient(struct sql_reader *r, const struct sql_row *row)
 {
-	if (r->stall.count > 0)
+	char id[24];
+
+	if (!skips_rows(r))
+		r->full_position = r->position;
+	(void)snprintf(id, sizeof id, "%s%" PRIu64, r->blocked_rows.len > 0 ? "," : "", row->id);
+	text_add(&r->blocked_rows, id, strlen(id));
+	r->full_ns = dtss_now().mono_ns;
+}
+
+static void retry_skipped_rows(struct sql_reader *r)
+{
+	if (skips_rows(r))
 		r->position = r->full_position;
 	r->stall.count = 0;
 	r->slowest_read_ns = 0;
 	text_fini(&r->full_queues);
+	text_fini(&r->blocked_rows);
+	outbox_blocked_clear(&r->blocked);
 }
 
 /* ---- one page ---- */
 
+/* Returns a string that the caller frees, or NULL. */
+static char *array_literal(const struct text *elements)
+{
+	char *literal;
+
+	if (elements->failed ||
+	    asprintf(&literal, "{%.*s}", (int)elements->len, elements->len ? elements->bytes : "") < 0)
+		return NULL;
+	return literal;
+}
+
 static int read_page(struct sql_reader *r)
 {
 	uint64_t begun_ns = dtss_now().mono_ns, took_ns;
-	char *queues;
-	int rc;
+	char *queues = array_literal(&r->full_queues), *rows = array_literal(&r->blocked_rows);
+	const int rc = queues && rows ? sql_table_read(&r->table, r->position, queues, rows, &r->page) : DTSS_E_NOMEM;
 
-	if (r->full_queues.failed ||
-	    asprintf(&queues, "{%.*s}", (int)r->full_queues.len, r->full_queues.len ? r->full_queues.bytes : "") < 0)
-		return DTSS_E_NOMEM;
-	rc = sql_table_read(&r->table, r->position, queues, &r->page);
 	free(queues);
+	free(rows);
 	if (rc != 0)
 		return rc;
 	r->position = r->page.next;
 	took_ns = dtss_now().mono_ns - begun_ns;
-	if (r->stall.count > 0 && took_ns > r->slowest_read_ns)
+	if (skips_rows(r) && took_ns > r->slowest_read_ns)
 		r->slowest_read_ns = took_ns;
 	return 0;
 }
@@ -153,6 +186,11 @@ static int parse_row(struct outbox_task *task, const struct sql_row *row, struct
 	rc = outbox_task_read(task, row->task, row->task_len, row->payload != NULL, NULL, ret_spec);
 	if (rc != 0)
 		return rc;
+	if (outbox_task_is_message(task)) {
+		task->message.send.value = row->payload;
+		task->message.send.value_len = row->payload_len;
+		return 0;
+	}
 	ret_spec->queue = ret_spec->queue ? ret_spec->queue : "default";
 	ret_spec->payload = row->payload_len > 0 ? row->payload : NULL;
 	ret_spec->payload_len = row->payload_len;
@@ -171,7 +209,7 @@ static int parse_page(struct sql_reader *r)
 			return rc;
 		if (rc != 0)
 			reject(r, row, &r->tasks[i].reader.problem);
-		else
+		else if (!outbox_task_is_message(&r->tasks[i]))
 			r->rows[r->spec_count++] = row;
 	}
 	return 0;
@@ -208,11 +246,15 @@ static int submit(struct sql_reader *r, size_t first, size_t *count, struct prob
 	char key[DTSS_NAME_LEN_MAX + 1];
 	const struct dtss_once receipt = { sizeof receipt, .key = key, .client = CLIENT, .part = UINT64_MAX };
 	struct dtss_request request = { .size = sizeof request, .type = DTSS_REQUEST_SUBMIT, .once = &receipt };
+	struct outbox_reply reply = { .task.v = 0 };
+	int rc;
 
 	request.actor = CLIENT;
 	request.u.submit.specs = &r->specs[first];
 	request.u.submit.count = *count = write_key(r, &r->rows[first], *count, key);
-	return r->table.leader.submit(r->table.leader.ctx, r->table.epoch, &request, ret_problem);
+	rc = r->table.leader.ask(r->table.leader.ctx, r->table.epoch, &request, &reply);
+	*ret_problem = reply.problem;
+	return rc;
 }
 
 static int is_about_the_task(int result)
@@ -252,6 +294,74 @@ static int submit_page(struct sql_reader *r)
 	return 0;
 }
 
+static int courier_find_ref(void *ctx, const char *ref, uint64_t *ret_task)
+{
+	struct sql_reader *r = ctx;
+	struct sql_lookup row = { .task_id = 0 };
+
+	(void)snprintf(row.ref, sizeof row.ref, "%s", ref);
+	if (strlen(ref) == sizeof row.ref - 1 && (sql_table_find(&r->table, &row) != 0 || row.is_pending))
+		return DTSS_E_AGAIN;
+	*ret_task = row.task_id;
+	return row.task_id != 0 ? 0 : DTSS_E_NOT_FOUND;
+}
+
+static int courier_ask(void *ctx, const struct dtss_request *request, struct outbox_reply *ret_reply)
+{
+	const struct sql_reader *r = ctx;
+	struct dtss_request own = *request;
+
+	own.actor = CLIENT;
+	return r->table.leader.ask(r->table.leader.ctx, r->table.epoch, &own, ret_reply);
+}
+
+static int courier_may_submit(void *ctx, const char *queue, const char *key)
+{
+	struct sql_reader *r = ctx;
+
+	return sql_table_has_submit(&r->table, r->message_row, queue, key) != 0;
+}
+
+static void send_row(struct sql_reader *r, const struct sql_row *row, const struct outbox_message *message)
+{
+	const struct outbox_courier courier = { { courier_find_ref, r }, courier_ask, courier_may_submit, &r->blocked };
+	char recipient[24];
+	dtss_task_id task;
+	struct problem p;
+	int rc;
+
+	r->message_row = row->id;
+	rc = outbox_deliver(&courier, message, row->ref, &task, &p);
+	(void)snprintf(recipient, sizeof recipient, "%" PRIu64, task.v);
+	if (rc == 0)
+		add_outcome(&r->recipients, row->id, recipient);
+	else if (rc == DTSS_E_AGAIN)
+		skip_recipient(r, row);
+	else
+		reject(r, row, &p);
+}
+
+static int send_page(struct sql_reader *r)
+{
+	size_t count = 0;
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < r->page.count; i++) {
+		if (!outbox_task_is_message(&r->tasks[i]))
+			continue;
+		if (!r->table.leader.leads(r->table.leader.ctx, r->table.epoch))
+			rc = DTSS_E_NOT_LEADER;
+		else
+			send_row(r, &r->page.rows[i], &r->tasks[i].message);
+		if (rc == 0 && ++count % OUTBOX_SENDS_MAX == 0)
+			rc = write_outcomes(r, &r->recipients, sql_table_mark_sent);
+	}
+	if (rc == 0)
+		rc = write_outcomes(r, &r->recipients, sql_table_mark_sent);
+	text_fini(&r->recipients);
+	return rc != 0 || !r->blocked_rows.failed ? rc : DTSS_E_NOMEM;
+}
+
 /* Returns 1 if it found rows, 0 if not, or an error. */
 static int take_page(struct sql_reader *r)
 {
@@ -262,8 +372,10 @@ static int take_page(struct sql_reader *r)
 	rc = parse_page(r);
 	if (rc == 0)
 		rc = submit_page(r);
-	condemned = write_reasons(r, &r->verdicts, sql_table_condemn);
-	rejected = write_reasons(r, &r->unreported, sql_table_reject);
+	if (rc == 0)
+		rc = send_page(r);
+	condemned = write_outcomes(r, &r->verdicts, sql_table_condemn);
+	rejected = write_outcomes(r, &r->unreported, sql_table_reject);
 	for (size_t i = 0; i < r->page.count; i++)
 		outbox_task_clear(&r->tasks[i]);
 	if (rc != 0)
@@ -278,7 +390,7 @@ static int take_page(struct sql_reader *r)
 /* After a failure the connection may lead to another server, whose transaction IDs differ. */
 static void start_over(struct sql_reader *r)
 {
-	retry_full_queues(r);
+	retry_skipped_rows(r);
 	r->position = (struct sql_position){ 0 };
 }
 
@@ -288,7 +400,7 @@ static int work(struct sql_reader *r)
 	int found, deleted;
 
 	if (full_for_ns >= FULL_MS * NS_PER_MS && full_for_ns >= FULL_READ_FACTOR * r->slowest_read_ns)
-		retry_full_queues(r);
+		retry_skipped_rows(r);
 	found = r->stall.count < OUTBOX_STALLED_MAX ? take_page(r) : 0;
 	if (found < 0 || now_ns < r->prune_ns)
 		return found;
@@ -341,7 +453,7 @@ void sql_reader_close(struct sql_reader *r)
 	if (!r)
 		return;
 	sql_table_disconnect(&r->table);
-	text_fini(&r->full_queues);
+	retry_skipped_rows(r);
 	free(r->table.conninfo);
 	free(r->table.schema);
 	free(r);

@@ -23,7 +23,8 @@ enum {
 	COLUMN_NEXT_ID,
 	COLUMN_QUEUE,
 	COLUMN_ERROR,
-	COLUMN_AGE
+	COLUMN_AGE,
+	COLUMN_REF
 };
 
 void sql_table_disconnect(struct sql_table *table)
@@ -139,22 +140,26 @@ static uint64_t number_at(const PGresult *result, int row, int column)
 	return number;
 }
 
-int sql_table_read(struct sql_table *table, struct sql_position from, const char *full_queues,
+int sql_table_read(struct sql_table *table, struct sql_position from, const char *full_queues, const char *blocked_rows,
 		   struct sql_page *ret_page)
 {
-	/* The limit keeps the join from scanning the table. */
+	/*
+	 * The limit keeps the join from scanning the table. The blocked rows are a setting and not an argument, so that the statement
+	 * works with every revision of the schema. The CASE makes the call wait for the setting.
+	 */
 	static const char sql[] =
-		"SELECT page.*, found.* FROM @.outbox_read($1, $2, $3, $4) AS page LEFT JOIN LATERAL ("
-		"SELECT queue, error, greatest(0, extract(epoch FROM clock_timestamp() - submitted_at) * 1000)::bigint "
-		"FROM @.outbox WHERE id = row_id LIMIT 1) AS found ON true ORDER BY row_id";
+		"SELECT page.*, found.* FROM set_config('dtss.blocked_rows', $5, true) AS setting CROSS JOIN "
+		"@.outbox_read(CASE WHEN setting IS NOT NULL THEN $1::bigint END, $2, $3, $4) AS page LEFT JOIN LATERAL ("
+		"SELECT queue, error, greatest(0, extract(epoch FROM clock_timestamp() - submitted_at) * 1000)::bigint, "
+		"replace(ref::text, '-', '') FROM @.outbox WHERE id = row_id LIMIT 1) AS found ON true ORDER BY row_id";
 	char xid[NUMBER_CAP], id[NUMBER_CAP];
-	const char *values[] = { NULL, xid, id, full_queues };
+	const char *values[] = { NULL, xid, id, full_queues, blocked_rows };
 	PGresult *rows;
 
 	(void)snprintf(xid, sizeof xid, "%" PRIu64, from.xid);
 	(void)snprintf(id, sizeof id, "%" PRIu64, from.id);
 	PQclear(table->rows);
-	table->rows = rows = table_call(table, sql, values, 4);
+	table->rows = rows = table_call(table, sql, values, 5);
 	if (!rows)
 		return DTSS_E_AGAIN;
 	ret_page->next.xid = number_at(rows, 0, COLUMN_NEXT_XID);
@@ -168,6 +173,7 @@ int sql_table_read(struct sql_table *table, struct sql_position from, const char
 			.payload = PQgetisnull(rows, i, COLUMN_PAYLOAD) ? NULL : PQgetvalue(rows, i, COLUMN_PAYLOAD),
 			.payload_len = (size_t)PQgetlength(rows, i, COLUMN_PAYLOAD),
 			.queue = PQgetvalue(rows, i, COLUMN_QUEUE),
+			.ref = PQgetvalue(rows, i, COLUMN_REF),
 			.verdict = PQgetisnull(rows, i, COLUMN_ERROR) ? NULL : PQgetvalue(rows, i, COLUMN_ERROR),
 			.age_ms = number_at(rows, i, COLUMN_AGE),
 		};
@@ -201,6 +207,27 @@ int sql_table_condemn(struct sql_table *table, const char *json)
 int sql_table_reject(struct sql_table *table, const char *json)
 {
 	return table_update(table, "SELECT * FROM @.outbox_reject($1, $2)", json);
+}
+
+int sql_table_mark_sent(struct sql_table *table, const char *json)
+{
+	return table_update(table, "SELECT * FROM @.outbox_mark_sent($1, $2)", json);
+}
+
+int sql_table_has_submit(struct sql_table *table, uint64_t row, const char *queue, const char *key)
+{
+	static const char sql[] = "SELECT FROM @.outbox WHERE $1::bigint > 0 AND processed_at IS NULL AND id < $2 "
+				  "AND queue = $3 AND task ->> 'key' = $4 LIMIT 1";
+	char id[NUMBER_CAP];
+	const char *values[] = { NULL, id, queue, key };
+	PGresult *result;
+	int rc;
+
+	(void)snprintf(id, sizeof id, "%" PRIu64, row);
+	result = table_call(table, sql, values, 4);
+	rc = result ? PQntuples(result) : DTSS_E_AGAIN;
+	PQclear(result);
+	return rc;
 }
 
 int sql_table_find(struct sql_table *table, struct sql_lookup *row)

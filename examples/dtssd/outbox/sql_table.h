@@ -3,6 +3,7 @@
 #define DTSSD_SQL_TABLE_H
 
 #include "common/problem.h"
+#include "dtssd/outbox/outbox_delivery.h"
 
 /* The outbox table of a PostgreSQL store, through the functions in lib/store/postgres/outbox_schema.c. */
 
@@ -13,7 +14,7 @@
 struct sql_leader {
 	int (*leads)(void *ctx, uint64_t epoch);
 	/* Waits for the response, and returns its result. */
-	int (*submit)(void *ctx, uint64_t epoch, const struct dtss_request *request, struct problem *ret_problem);
+	int (*ask)(void *ctx, uint64_t epoch, const struct dtss_request *request, struct outbox_reply *ret_reply);
 	void *ctx;
 };
 
@@ -30,6 +31,7 @@ struct sql_row {
 	const void *payload; /* NULL: none */
 	size_t payload_len;
 	const char *queue;
+	const char *ref;
 	const char *verdict; /* why the row is being rejected; NULL: it is not */
 	uint64_t age_ms;
 };
@@ -59,12 +61,19 @@ struct sql_table {
 	struct problem problem; /* why the last call failed */
 };
 
-/* These connect if necessary, and return DTSS_E_AGAIN on any failure. full_queues is a bytea[] literal. */
-int sql_table_read(struct sql_table *table, struct sql_position from, const char *full_queues,
+/*
+ * These connect if necessary, and return DTSS_E_AGAIN on any failure. full_queues is a bytea[] literal.
+ * blocked_rows is a bigint[] literal, and the messages for the recipients of those rows are left out.
+ */
+int sql_table_read(struct sql_table *table, struct sql_position from, const char *full_queues, const char *blocked_rows,
 		   struct sql_page *ret_page);
 /* These take a JSON object that maps row IDs to reasons. The first stores verdicts; the second also marks the rows as processed. */
 int sql_table_condemn(struct sql_table *table, const char *json);
 int sql_table_reject(struct sql_table *table, const char *json);
+/* Marks messages as processed. The JSON object maps their row IDs to the IDs of the recipients. */
+int sql_table_mark_sent(struct sql_table *table, const char *json);
+/* Returns 1 if a row before this one waits to submit a task with that key, and otherwise 0. */
+int sql_table_has_submit(struct sql_table *table, uint64_t row, const char *queue, const char *key);
 int sql_table_find(struct sql_table *table, struct sql_lookup *row); /* Fills in the members after ref. */
 int sql_table_prune(struct sql_table *table);                        /* Returns the result of outbox_prune(). */
 void sql_table_disconnect(struct sql_table *table);

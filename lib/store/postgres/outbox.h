@@ -10,6 +10,7 @@ extern const char *const pg_outbox_shape[]; /* These come first, and an upgrade 
 
 /* These statements follow the others, and an upgrade of the schema repeats them. */
 extern const char *const pg_outbox_rows[];
+extern const char *const pg_outbox_messages[];
 
 /*
  * If the batch holds tasks from the outbox, sets *ret_data to the argument of outbox_mark(), which the caller frees.

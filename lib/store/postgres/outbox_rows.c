@@ -39,11 +39,16 @@ const char *const pg_outbox_rows[] = {
 	"  refs jsonb := task -> 'after_refs';\n"
 	"  place xid8 := pg_current_xact_id();\n"
 	"BEGIN\n"
-	"  PERFORM @.outbox_check_shape(CASE WHEN refs IS NULL THEN task ELSE task - 'after_refs' END, payload);\n"
-	"  PERFORM @.outbox_check_values(task);\n"
-	"  task := task || jsonb_build_object('queue', coalesce(nullif(task ->> 'queue', ''), 'default'));\n"
 	"  IF NOT pg_has_role(caller, current_user, 'USAGE') THEN\n"
 	"    queues := ARRAY(SELECT queue FROM @.submit_queues WHERE pg_has_role(caller, role, 'USAGE'));\n"
+	"  END IF;\n"
+	"  IF jsonb_typeof(task) = 'object' AND task ? 'send' THEN\n"
+	"    PERFORM @.outbox_check_message(task, payload);\n"
+	"    place := greatest(place, @.outbox_check_recipient(caller, queues, task -> 'send'));\n"
+	"  ELSE\n"
+	"    PERFORM @.outbox_check_shape(CASE WHEN refs IS NULL THEN task ELSE task - 'after_refs' END, payload);\n"
+	"    PERFORM @.outbox_check_values(task);\n"
+	"    task := task || jsonb_build_object('queue', coalesce(nullif(task ->> 'queue', ''), 'default'));\n"
 	"    IF NOT '*' = ANY (queues) THEN\n"
 	"      PERFORM @.outbox_check_rights(caller, queues, task);\n"
 	"    END IF;\n"
@@ -52,7 +57,8 @@ const char *const pg_outbox_rows[] = {
 	"    place := greatest(place, @.outbox_check_refs(caller, queues, refs));\n"
 	"  END IF;\n"
 	"  INSERT INTO @.outbox (xid, submitter, queue, task, payload)\n"
-	"    VALUES (place, quote_ident(caller)::regrole, task ->> 'queue', task, payload) RETURNING ref INTO made;\n"
+	"    VALUES (place, quote_ident(caller)::regrole, coalesce(task ->> 'queue', ''), task, payload)\n"
+	"    RETURNING ref INTO made;\n"
 	/* The check follows the insert, whose lock a copy must wait for before it closes the outbox. */
 	"  IF (SELECT epoch FROM @.head) < (SELECT last_value FROM @.outbox_min_epoch) THEN\n"
 	"    RAISE object_not_in_prerequisite_state USING\n"
@@ -93,6 +99,9 @@ const char *const pg_outbox_rows[] = {
 	 * holds the position of the next read: every transaction before it has ended, and its rows were processed or
 	 * left out. An old snapshot keeps the index entries of processed rows, so a read must not start at the
 	 * beginning.
+	 *
+	 * The setting dtss.blocked_rows lists rows whose recipients get no message now. compat 0.9: its schedulers do not set it, and
+	 * would reject messages, so they get none.
 	 */
 	"CREATE OR REPLACE FUNCTION @.outbox_read(leader bigint, from_xid xid8, from_id bigint, full_queues bytea[])\n"
 	"RETURNS TABLE (row_id bigint, row_task bytea, row_payload bytea, next_xid xid8, next_id bigint)\n"
@@ -104,12 +113,18 @@ const char *const pg_outbox_rows[] = {
 	"  row_xid xid8;\n"
 	"  given jsonb;\n"
 	"  bytes bigint := 0;\n"
+	"  blocked_rows bigint[] := nullif(current_setting('dtss.blocked_rows', true), '');\n"
+	"  blocked jsonb := (SELECT coalesce(jsonb_object_agg(@.outbox_recipient(task), true), '{}')\n"
+	"    FROM unnest(blocked_rows) AS wanted, LATERAL (SELECT task FROM @.outbox WHERE id = wanted LIMIT 1) AS its\n"
+	"    WHERE task ? 'send');\n"
 	"BEGIN\n"
 	"  PERFORM @.outbox_fence(leader);\n"
 	"  FOR row_id, row_xid, given, row_payload IN\n"
 	"    SELECT id, xid, task, payload FROM @.outbox\n"
 	"    WHERE processed_at IS NULL AND (xid, id) >= (from_xid, from_id)\n"
 	"      AND convert_to(queue, 'UTF8') <> ALL (full_queues)\n"
+	"      AND CASE WHEN task ? 'send' THEN blocked_rows IS NOT NULL AND NOT blocked ? @.outbox_recipient(task)\n"
+	"        ELSE true END\n"
 	"      AND CASE WHEN task ? 'after_refs' THEN NOT @.outbox_awaits(task -> 'after_refs') ELSE true END\n"
 	"    ORDER BY xid, id LIMIT 1000\n"
 	"  LOOP\n"

@@ -78,6 +78,7 @@ static int create(struct pg_conn *conn, int has_schema)
 					     pg_outbox_shape,
 					     pg_outbox_schema,
 					     pg_outbox_rows,
+					     pg_outbox_messages,
 					     pg_schema_revision,
 					     NULL };
 
@@ -101,9 +102,10 @@ int pg_schema_upgrade(struct pg_conn *conn)
 	static const char after[] = "$script$;\n"
 				    "EXCEPTION WHEN OTHERS THEN PERFORM set_config('dtss.problem', SQLERRM, true);\n"
 				    "END $upgrade$; SELECT current_setting('dtss.problem', true) WHERE " OUTDATED;
-	const char *const *const parts[] = { pg_schema_lineage, pg_schema_write,    pg_schema_cluster,
-					     pg_schema_apply,   pg_schema_read,     pg_outbox_shape,
-					     pg_outbox_rows,    pg_schema_revision, NULL };
+	const char *const *const parts[] = {
+		pg_schema_lineage, pg_schema_write, pg_schema_cluster,  pg_schema_apply,    pg_schema_read,
+		pg_outbox_shape,   pg_outbox_rows,  pg_outbox_messages, pg_schema_revision, NULL
+	};
 	PGresult *result = NULL;
 	int error = run_script(conn, before, parts, after, &result);
 

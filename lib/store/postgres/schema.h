@@ -5,7 +5,7 @@
 #include <dtss/store.h>
 
 #define PG_FORMAT 1
-#define PG_REVISION 2                 /* of the format; data 0.3 has revision 0 */
+#define PG_REVISION 3                 /* of the format; data 0.3 has revision 0 */
 #define PG_BATCH_BYTES_KEPT 268435456 /* of applied batches, for standbys that are loading or behind */
 #define PG_BATCH_AGE_KEPT "10 min"    /* likewise; they also hold the environments of removed tasks */
 #define PG_STATE_IMPORTING "DT001"    /* the SQLSTATE with which an unfinished import refuses schedulers */

@@ -88,7 +88,7 @@ START_TEST(an_upgraded_schema_equals_a_new_one_and_still_suits_the_old_release)
 	postgres_sql(admin,
 		     "CREATE TEMP TABLE released AS SELECT " SIGNATURE " || coalesce(proacl::text, '') " FUNCTIONS);
 	open_store(pg.conninfo);
-	postgres_until(admin, "SELECT " REVISION " = 'revision 7'");
+	postgres_until(admin, "SELECT " REVISION " = 'revision 8'");
 	ck_assert_str_eq(postgres_sql(admin, DEFINITIONS), expected);
 	ck_assert_str_eq(postgres_sql(admin, "TABLE released EXCEPT SELECT " SIGNATURE
 					     " || coalesce(proacl::text, '') " FUNCTIONS),
@@ -100,7 +100,7 @@ END_TEST
 
 START_TEST(a_current_or_newer_revision_is_left_alone_and_a_repetition_is_harmless)
 {
-	static const char *const comments[] = { "'revision 7'", "'revision 10'", "NULL" };
+	static const char *const comments[] = { "'revision 8'", "'revision 10'", "NULL" };
 	char before[80];
 
 	create_database(0);
@@ -130,7 +130,7 @@ START_TEST(a_locked_table_postpones_the_upgrade)
 	ck_assert_msg(strstr(message, "cannot upgrade schema \"dtss\" yet: canceling statement due to lock timeout"),
 		      "%s", message);
 	PQfinish(dump);
-	postgres_until(admin, "SELECT " REVISION " = 'revision 7'");
+	postgres_until(admin, "SELECT " REVISION " = 'revision 8'");
 	check_that_it_works();
 	finish();
 }
@@ -153,7 +153,7 @@ START_TEST(a_role_that_is_not_the_owner_works_with_the_old_schema)
 	ck_assert_str_eq(postgres_sql(admin, "SELECT " REVISION), "");
 	kit_close(&k);
 	open_store(pg.conninfo);
-	postgres_until(admin, "SELECT " REVISION " = 'revision 7'");
+	postgres_until(admin, "SELECT " REVISION " = 'revision 8'");
 	kit_close(&k);
 	open_store(conninfo);
 	ck_assert_str_eq(message, "");
