@@ -88,14 +88,15 @@
 	X(TRACE_WAIT, 53, "wait")                                                                                      \
 	X(TRACE_SEND, 54, "send")                                                                                      \
 	X(TRACE_RECORDED, 55, "recorded") /* a step that ends a wait */                                                \
-	X(TRACE_SATISFY, 56, "satisfy")                                                                                \
-	X(TRACE_MAIL_REMOVE, 57, "mail_remove")
+	X(TRACE_STEPS_BEGIN, 56, "steps_begin")                                                                        \
+	X(TRACE_MAIL_REMOVE, 57, "mail_remove")                                                                        \
+	X(TRACE_SUBMISSION, 58, "submission") /* the tasks that a step has submitted */
 
 enum trace_kind {
 #define TRACE_KIND_ENUM(name, value, text) name = value,
 	TRACE_KIND_MAP(TRACE_KIND_ENUM)
 #undef TRACE_KIND_ENUM
-		TRACE_KINDS = 58,
+		TRACE_KINDS = 59,
 	TRACE_NEWS = TRACE_STANDSTILL /* from this one on the first release knew none */
 };
 

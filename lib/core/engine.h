@@ -125,11 +125,13 @@ static inline const struct kin *task_kin(const struct task *t)
 
 	return t->kin ? t->kin : &none;
 }
-struct kin *kin_get(struct dtss_sched *s, struct task *t);       /* made if there is none; NULL: no memory */
-void kin_free(struct dtss_sched *s, struct task *t);             /* NULL afterwards */
-void kin_enter(struct dtss_sched *s, struct task *t);            /* room in successors was reserved */
-void kin_follow(struct dtss_sched *s, struct kin *k);            /* it waits for what follows it */
-void kin_followed(struct dtss_sched *s, struct kin *k);          /* removes it from those */
+struct kin *kin_get(struct dtss_sched *s, struct task *t); /* made if there is none; NULL: no memory */
+void kin_free(struct dtss_sched *s, struct task *t);       /* NULL afterwards */
+int kin_reserve(struct dtss_sched *s);                     /* room for one kin_enter(); DTSS_E_NOMEM */
+void kin_enter(struct dtss_sched *s, struct task *t);
+uint64_t kin_unfinished_retry(const struct dtss_sched *s, uint64_t first); /* of the task with that first try, or 0 */
+void kin_follow(struct dtss_sched *s, struct kin *k);                      /* it waits for what follows it */
+void kin_followed(struct dtss_sched *s, struct kin *k);                    /* removes it from those */
 uint64_t kin_successor(const struct dtss_sched *s, uint64_t id); /* Returns the task's retry, or 0 if none is known. */
 uint64_t kin_newest(const struct dtss_sched *s, uint64_t id); /* at the end of its retries, as far as is known here */
 /* Who takes the place of one of which something can no longer hold, for those that wait for that: the first that succeeded

@@ -497,6 +497,7 @@ struct dtss_sched {
 	struct map keys, workers, queues, requirements, policies, onces, clients, values, removals;
 	struct map staged;                      /* keys of loaded tasks: persist/staged_key.c */
 	struct map successors;                  /* kin of tasks that are retries, by what they are one of */
+	struct map retries;                     /* the same, by their first tries */
 	struct kin *following, *following_last; /* of those behind which others are still to be submitted, by id */
 	uint64_t late_count; /* of tasks skipped because of one that was retried already; for the driver alone */
 	struct interns names, tags, resources; /* worker and queue names; tags; resource names */

@@ -100,6 +100,7 @@ int dtss_sched_create(struct dtss_sched **ret_sched, const struct dtss_config *c
 	map_init(&s->values);
 	map_init(&s->clients);
 	map_init(&s->successors);
+	map_init(&s->retries);
 	interns_init(&s->names, s->key0, s->key1);
 	interns_init(&s->tags, s->key0, s->key1);
 	interns_init(&s->resources, s->key0, s->key1);
@@ -224,6 +225,7 @@ static void sched_drop_rest(struct dtss_sched *s)
 	map_fini(&s->values, &mem);
 	map_fini(&s->clients, &mem);
 	map_fini(&s->successors, &mem);
+	map_fini(&s->retries, &mem);
 	interns_fini(&s->names, &mem);
 	interns_fini(&s->tags, &mem);
 	interns_fini(&s->resources, &mem);

@@ -22,9 +22,9 @@ static void shrink_array(struct dtss_sched *s, void **array, size_t *cap, size_t
 
 int sched_shrink(struct dtss_sched *s)
 {
-	struct map *const maps[] = { &s->keys,         &s->onces,         &s->clients,    &s->values,
-				     &s->removals,     &s->successors,    &s->fair.lanes, &s->fair.tenants,
-				     &s->limits.table, &s->limits.waiters };
+	struct map *const maps[] = { &s->keys,         &s->onces,          &s->clients,    &s->values,
+				     &s->removals,     &s->successors,     &s->fair.lanes, &s->fair.tenants,
+				     &s->limits.table, &s->limits.waiters, &s->retries,    &s->mail.awaited };
 	struct open_batch *o = &s->open;
 
 	if (!s->epoch || o->event_count > 0 || s->closed.in_flight || s->ring.count > 0)

@@ -3,9 +3,11 @@
 
 #include <stdio.h>
 #include "codec/forward.h"
+#include "codec/request.h"
 #include "node/cells/map.h"
 #include "node/ops/deps/notice.h"
 #include "node/ops/events/events.h"
+#include "node/ops/mail/child.h"
 #include "node/ops/schedule/schedule_background.h"
 #include "node/ops/task/kept_rights.h"
 #include "node/ops/usage/ledger.h"
@@ -93,8 +95,9 @@ static int features_route_alone(struct dtss_node *n, struct node_request *r, con
 static int features_route(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 			  const struct dtss_request *request)
 {
-	(void)now;
 	if (r->principal != NULL && WITH_ACCESS(node_access_role(n, r)))
+		return 1;
+	if (request_takes_submitter(request->type) && node_step_request(n, now, r, request))
 		return 1;
 	if (!r->cell.routable || n->sched == NULL)
 		return 0;
@@ -106,7 +109,8 @@ static int features_route(struct dtss_node *n, struct dtss_time now, struct node
 /* The cells that execute the parts of a routed request audit and filter them. */
 static void features_respond(struct dtss_node *n, struct node_request *r, int result)
 {
-	(void)result;
+	if (result >= 0 && r->answer.type == DTSS_REQUEST_SUBMIT)
+		node_step_submitted(n, r);
 	if (n->audit != NULL && r->cell.call == NULL)
 		(void)WITH_ACCESS(node_audit_end(n, r, result));
 	if (r->principal != NULL && r->cell.call == NULL && r->answer.result == 0)

@@ -34,15 +34,53 @@ int mail_wait_check(struct dtss_sched *s, const struct dtss_wait *wait);
 int mail_wait(struct dtss_sched *s, struct dtss_time now, const struct dtss_wait *wait,
 	      const struct mail_jobs_state *jobs, struct dtss_wait_result *ret_result);
 /*
- * The live attempt has durably stored this record, so its wait and the message in it are dropped. Returns 1 if that has changed
+ * The live attempt has durably stored this record, so its wait, message or submission is dropped. Returns 1 if that has changed
  * the mailbox, or 0. The change has no event, and is stored with the next one that has.
  */
 int mail_recorded(struct dtss_sched *s, dtss_task_id id, uint64_t fence, const struct dtss_step_record *record);
+
+/* --- mail_jobs.c: the jobs of a wait are given by their first tries, unless they are in another cell --- */
+/* What the stored wait for the same step still knows. The caller zeroes it. */
+struct mail_jobs_memory {
+	uint8_t *is_known; /* for each job, in the caller's memory. 1: the stored wait has that ID in the same place. */
+	int64_t since_ns;  /* wall clock: the first request */
+	size_t polled;     /* the index from mail_jobs_note_polled(), which is not stored */
+};
+
+void mail_jobs_recall(const struct dtss_sched *s, const struct dtss_wait *wait, struct mail_jobs_memory *memory);
+/* Notes for the driver where its polling of other cells has stopped. No decision of the engine uses this. */
+void mail_jobs_note_polled(struct dtss_sched *s, const struct dtss_wait *wait, size_t index);
+/* Returns the try of this job that has not finished, or 0. An index that has no task yet is unfinished. */
+uint64_t mail_job_unfinished(const struct dtss_sched *s, uint64_t first);
+/* Returns 1 if an unfinished job has a wait for this one. */
+int mail_job_is_awaited(const struct dtss_sched *s, uint64_t first);
+
+/* --- mail_children.c --- */
+/* The tasks that one step of a job has submitted. */
+struct mail_submission {
+	uint64_t first;      /* the job's first try */
+	uint64_t steps_from; /* from mail_steps_begin() */
+	uint64_t step;       /* from mail_step_hash() */
+	uint64_t tag;        /* Submissions with different tags have nothing to do with each other. */
+	dtss_task_id *ids;
+	size_t count;
+};
+
+uint64_t mail_step_hash(const char *step);
 /*
- * Marks the task's wait for jobs with this step name as satisfied, and resumes the task if that wait has suspended it.
- * DTSS_E_NOT_FOUND: the task has finished, or has no such wait.
+ * Finds the try in which the task's steps have begun. It stays the same for each retry that keeps the steps. Returns 1 if it has
+ * changed the mailbox, or 0. DTSS_E_NOT_FOUND: the engine does not hold the task.
  */
-int mail_satisfy(struct dtss_sched *s, struct dtss_time now, dtss_task_id id, const char *step);
+int mail_steps_begin(struct dtss_sched *s, struct dtss_time now, dtss_task_id id, uint64_t *ret_steps_from);
+/* Returns 1 if the job has begun such steps, and has neither succeeded nor been removed since. */
+int mail_keeps_steps(const struct dtss_sched *s, uint64_t first);
+/*
+ * Returns 1 and fills in submission->ids if the step has submitted its tasks, and has not been recorded since. Otherwise it returns
+ * 0 if there is room to add the submission. DTSS_E_FULL; DTSS_E_REUSED: the number of tasks differs.
+ */
+int mail_submission_find(struct dtss_sched *s, struct mail_submission *submission);
+/* Returns 1, or 0 if the mailbox has that submission, or the job no longer has those steps. DTSS_E_FULL. */
+int mail_submission_add(struct dtss_sched *s, struct dtss_time now, const struct mail_submission *submission);
 
 /* --- mail_send.c --- */
 /* Checks the name, value and key of a message. DTSS_E_INVALID, DTSS_E_TOO_BIG. */

@@ -20,11 +20,10 @@ int mail_exists(const struct dtss_sched *s, dtss_task_id id)
 	return s->mail.count > 0 && mail_part_find(s, (struct mail_part_id){ mail_first(s, id), MAIL_HEAD, 0 }) != NULL;
 }
 
-/* The engine does not know the state of a job in another cell, nor of an index that has no task yet. */
-static int view_may_be_unfinished(const struct dtss_sched *s, uint64_t id)
+/* Returns the try that the wait still awaits, or 0. The engine does not know the state of a job in another cell. */
+static uint64_t view_unfinished(const struct dtss_sched *s, uint64_t job)
 {
-	return id >> DTSS_CELL_SHIFT != s->cfg.cell || retry_unfinished(s, (dtss_task_id){ kin_newest(s, id) }) ||
-	       array_of_uncreated(s, (dtss_task_id){ id }).v != 0;
+	return DTSS_TASK_CELL(job) != s->cfg.cell ? job : mail_job_unfinished(s, job);
 }
 
 static int64_t view_deadline_ns(const struct dtss_sched *s, struct dtss_time now, const struct mail_wait *wait)
@@ -61,8 +60,8 @@ static struct dtss_pending_wait view_wait(const struct dtss_sched *s, struct dts
 	const size_t count = mailbox_jobs(s, box, wait, &jobs);
 
 	for (size_t i = 0; i < count; i++)
-		if (view_may_be_unfinished(s, mailbox_job(jobs, i)))
-			room[view.job_count++].v = mailbox_job(jobs, i);
+		if (view_unfinished(s, mailbox_job(jobs, i)))
+			room[view.job_count++].v = view_unfinished(s, mailbox_job(jobs, i));
 	view.jobs = view.job_count > 0 ? room : NULL;
 	view.since_ns = wait->since_ns;
 	view.deadline_ns = view_deadline_ns(s, now, wait);
@@ -165,10 +164,10 @@ static void explain_awaited_jobs(const struct dtss_sched *s, const struct mailbo
 	size_t unfinished = 0;
 
 	for (size_t i = 0; i < count; i++) {
-		if (!view_may_be_unfinished(s, mailbox_job(jobs, i)))
+		if (!view_unfinished(s, mailbox_job(jobs, i)))
 			continue;
 		if (unfinished < VIEW_NAMED_JOBS_MAX)
-			named[unfinished] = mailbox_job(jobs, i);
+			named[unfinished] = view_unfinished(s, mailbox_job(jobs, i));
 		unfinished++;
 	}
 	if (unfinished == 0)

@@ -234,35 +234,12 @@ int mail_recorded(struct dtss_sched *s, dtss_task_id id, uint64_t fence, const s
 		change.read_name = record->message_name;
 		change.read_through = record->message_number;
 	}
+	if (record->kind == DTSS_STEP_CHILD && children_have_step(s, &box, mail_step_hash(record->name)))
+		change.recorded_step = mail_step_hash(record->name);
 	stored = mailbox_find_wait(&box, record->name);
-	if (!stored && mailbox_count_read(s, &box, &change) == 0)
+	if (!stored && !change.recorded_step && mailbox_count_read(s, &box, &change) == 0)
 		return 0;
 	if (stored)
 		mailbox_forget_wait(&box, stored);
 	return mailbox_store(s, NULL, &box, &change) == 0 ? 1 : DTSS_E_NOMEM;
-}
-
-int mail_satisfy(struct dtss_sched *s, struct dtss_time now, dtss_task_id id, const char *step)
-{
-	struct task *t = task_find(s, id.v);
-	struct mail_wait *stored;
-	struct mailbox box;
-
-	if (!s->epoch)
-		return DTSS_E_NOT_LEADER;
-	s->answer_seq = DTSS_NEVER;
-	if (!t || dtss_task_state_terminal(t->state))
-		return DTSS_E_NOT_FOUND;
-	if (mailbox_open(s, t, &box) != 0)
-		return DTSS_E_NOMEM;
-	stored = mailbox_find_wait(&box, step);
-	if (!stored || !stored->jobs)
-		return DTSS_E_NOT_FOUND;
-	if (stored->satisfied)
-		return 0;
-	stored->satisfied = 1;
-	if (mailbox_store(s, &now, &box, &(struct mailbox_change){ 0 }) != 0)
-		return DTSS_E_NOMEM;
-	suspend_wake(s, now, t);
-	return 0;
 }

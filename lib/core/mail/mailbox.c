@@ -5,7 +5,7 @@
 
 /* Reads and writes the head of a mailbox. Its encoding has the numbers of the head, a count, and that many waits. */
 
-#define MAILBOX_NUMBERS(X) X(task) X(lineage) X(seq) X(last_number) X(key_count) X(last_jobs)
+#define MAILBOX_NUMBERS(X) X(task) X(lineage) X(steps_from) X(seq) X(last_number) X(key_count) X(last_jobs)
 #define MAILBOX_WAIT_NUMBERS(X) X(jobs) X(recheck_ms) X(timeout_ms) X(epoch) X(due_ns) X(fence) X(satisfied)
 
 static size_t mailbox_encode(const struct mailbox *box, void *buf, size_t cap)
@@ -80,6 +80,7 @@ void mailbox_read(const struct dtss_sched *s, uint64_t first, struct mailbox *re
 	ret_box->first = first;
 	ret_box->exists = v != NULL;
 	ret_box->unused_count = 0;
+	ret_box->drops_children = 0;
 	if (v)
 		(void)mailbox_decode(v->data, v->len, ret_box); /* It was checked when it was loaded. */
 }
@@ -114,11 +115,18 @@ int mailbox_open(const struct dtss_sched *s, const struct task *t, struct mailbo
 		return DTSS_E_NOMEM;
 	earlier = task_any(s, ret_box->task); /* If it has succeeded, mail_finish() may still be due. */
 	if (lineage != ret_box->lineage || (earlier && earlier->state == DTSS_TASK_SUCCEEDED))
-		while (ret_box->wait_count > 0)
-			mailbox_forget_wait(ret_box, &ret_box->waits[ret_box->wait_count - 1]);
+		mailbox_forget_steps(ret_box);
 	ret_box->task = t->ready.id;
 	ret_box->lineage = lineage;
 	return 0;
+}
+
+void mailbox_forget_steps(struct mailbox *box)
+{
+	while (box->wait_count > 0)
+		mailbox_forget_wait(box, &box->waits[box->wait_count - 1]);
+	box->drops_children = 1;
+	box->steps_from = 0;
 }
 
 struct mail_wait *mailbox_find_wait(struct mailbox *box, const char *step)
@@ -183,6 +191,19 @@ static void drafts_add_key(struct dtss_sched *s, struct mailbox_drafts *drafts, 
 		memcpy(data, page->data, kept);
 	if (data)
 		memcpy(data + kept, digest, MAIL_DIGEST_LEN);
+}
+
+/* A part cannot be empty, so the part goes with its last submission. */
+static void drafts_add_children(struct dtss_sched *s, struct mailbox_drafts *drafts, struct mailbox *box,
+				const struct mailbox_change *change)
+{
+	const size_t len = children_encode(s, box, change, NULL, 0);
+	uint8_t *data = len > 0 ? drafts_add(s, drafts, (struct mail_part_id){ box->first, MAIL_CHILDREN, 0 }, len) :
+				  NULL;
+
+	if (data)
+		(void)children_encode(s, box, change, data, len);
+	box->drops_children = len == 0;
 }
 
 static void drafts_add_all(struct dtss_sched *s, struct mailbox_drafts *drafts, const struct mailbox *box,
@@ -250,8 +271,10 @@ int mailbox_store(struct dtss_sched *s, const struct dtss_time *now, struct mail
 	if (now)
 		box->seq = s->meta.seq + 1;
 	drafts_add_all(s, &drafts, box, change);
+	if (change->submission || change->recorded_step)
+		drafts_add_children(s, &drafts, box, change);
 	if (drafts.has_failed ||
-	    mail_parts_reserve(s, drafts.count + box->unused_count + read_count, drafts.bytes) != 0) {
+	    mail_parts_reserve(s, drafts.count + box->unused_count + read_count + 1, drafts.bytes) != 0) {
 		for (size_t i = 0; i < drafts.count; i++)
 			mail_draft_discard(s, &drafts.at[i]);
 		return DTSS_E_NOMEM;
@@ -260,6 +283,8 @@ int mailbox_store(struct dtss_sched *s, const struct dtss_time *now, struct mail
 		mail_draft_apply(s, &drafts.at[i]);
 	for (size_t i = 0; i < box->unused_count; i++)
 		mail_part_drop(s, (struct mail_part_id){ box->first, MAIL_JOBS, box->unused_jobs[i] });
+	if (box->drops_children)
+		mail_part_drop(s, (struct mail_part_id){ box->first, MAIL_CHILDREN, 0 });
 	mailbox_drop_read(s, box->first, change, read_count);
 	if (now)
 		mailbox_event(s, *now, 1);
@@ -273,7 +298,7 @@ int mailbox_delete(struct dtss_sched *s, struct dtss_time now, const struct mail
 	size_t unread = inbox_find(s, first)->count;
 
 	DTSS_ASSERT(box->exists && box->unused_count == 0);
-	if (mail_parts_reserve(s, 1 + unread + pages + box->wait_count, 0) != 0)
+	if (mail_parts_reserve(s, 2 + unread + pages + box->wait_count, 0) != 0)
 		return DTSS_E_NOMEM;
 	while (unread-- > 0)
 		mail_part_drop(s, (struct mail_part_id){ first, MAIL_MESSAGE,
@@ -282,6 +307,7 @@ int mailbox_delete(struct dtss_sched *s, struct dtss_time now, const struct mail
 		mail_part_drop(s, (struct mail_part_id){ first, MAIL_KEYS, i });
 	for (size_t i = 0; i < box->wait_count; i++)
 		mail_part_drop(s, (struct mail_part_id){ first, MAIL_JOBS, box->waits[i].jobs });
+	mail_part_drop(s, (struct mail_part_id){ first, MAIL_CHILDREN, 0 });
 	mail_part_drop(s, (struct mail_part_id){ first, MAIL_HEAD, 0 });
 	mailbox_event(s, now, 0);
 	return 0;

@@ -36,6 +36,7 @@ struct mailbox {
 	int exists;
 	uint64_t task;        /* the try that has used it last */
 	uint64_t lineage;     /* a hash that differs between two tries if the later one repeats the steps */
+	uint64_t steps_from;  /* see mail_steps_begin(); 0: no step has submitted or sent anything */
 	uint64_t seq;         /* the event of its last change */
 	uint64_t last_number; /* of a message */
 	uint64_t key_count;   /* of the keys that it has ever got */
@@ -44,6 +45,7 @@ struct mailbox {
 	struct mail_wait waits[MAILBOX_WAITS_MAX]; /* the oldest first */
 	size_t unused_count;
 	uint64_t unused_jobs[MAILBOX_WAITS_MAX]; /* the parts of forgotten waits, which mailbox_store() drops */
+	int drops_children;                      /* 1: it also drops the submissions. */
 };
 
 /* What mailbox_store() writes or drops beside the head. A member that is NULL or 0 does nothing. */
@@ -54,6 +56,8 @@ struct mailbox_change {
 	size_t job_count;
 	const char *read_name; /* The messages of this name are dropped, up to the number read_through. */
 	uint64_t read_through;
+	const struct mail_submission *submission;
+	uint64_t recorded_step; /* The submissions with this mail_step_hash() are dropped. */
 };
 
 /* --- mailbox.c --- */
@@ -63,6 +67,7 @@ int mailbox_check(const void *data, size_t len); /* of a stored head: 0, DTSS_E_
 void mailbox_read(const struct dtss_sched *s, uint64_t first, struct mailbox *ret_box);
 /* Reads the head for a job's newest try, which forgets the waits of earlier tries if it repeats their steps. DTSS_E_NOMEM. */
 int mailbox_open(const struct dtss_sched *s, const struct task *t, struct mailbox *ret_box);
+void mailbox_forget_steps(struct mailbox *box);                             /* Forgets the waits and the submissions. */
 struct mail_wait *mailbox_find_wait(struct mailbox *box, const char *step); /* or NULL */
 void mailbox_forget_wait(struct mailbox *box, struct mail_wait *wait);      /* The later waits move down. */
 /* Returns the number of messages that the change drops. */
@@ -101,6 +106,19 @@ void suspend_release(const struct dtss_sched *s, struct dtss_time now, struct ta
 
 /* --- mail_send.c --- */
 int mail_check_name(struct dtss_sched *s, const char *field, const char *name); /* of a message */
+
+/* --- mail_jobs.c --- */
+/* Returns 1 if a finished task may not leave before mail_job_ended() has run. */
+int mail_awaits_job(const struct dtss_sched *s, const struct task *t);
+/* Resumes the jobs that have waited only for this finished task. After DTSS_E_NOMEM, call it again. */
+int mail_job_ended(struct dtss_sched *s, struct dtss_time now, const struct task *t);
+
+/* --- mail_children.c --- */
+int children_check(const void *data, size_t len); /* of a stored part: 0 or DTSS_E_CORRUPT */
+int children_have_step(const struct dtss_sched *s, const struct mailbox *box, uint64_t step);
+/* Returns the length of the submissions after the change, and writes them if cap is large enough. */
+size_t children_encode(const struct dtss_sched *s, const struct mailbox *box, const struct mailbox_change *change,
+		       uint8_t *buf, size_t cap);
 
 /* --- mail_end.c --- */
 /* Returns 1 if a finished task may not leave before mail_finish() has cleaned up its mailbox. */

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include "core/mail/awaited.h"
 #include "core/mail/mailbox.h"
 
 /* The values that hold mailboxes, and the index of their messages. */
@@ -43,7 +44,8 @@ int mail_part_parse(const char *name, struct mail_part_id *ret_id)
 		return 0;
 	*ret_id = (struct mail_part_id){ 0, MAIL_HEAD, 0 };
 	at = part_parse_number(name + sizeof MAIL_PREFIX - 1, &ret_id->first);
-	if (at[0] == '/' && (at[1] == MAIL_MESSAGE || at[1] == MAIL_KEYS || at[1] == MAIL_JOBS)) {
+	if (at[0] == '/' &&
+	    (at[1] == MAIL_MESSAGE || at[1] == MAIL_KEYS || at[1] == MAIL_JOBS || at[1] == MAIL_CHILDREN)) {
 		ret_id->kind = (enum mail_part_kind)at[1];
 		(void)part_parse_number(at[2] == '/' ? at + 3 : "", &ret_id->number);
 	}
@@ -208,6 +210,8 @@ static void part_clear(struct dtss_sched *s, struct mail_part_id id, struct valu
 {
 	if (id.kind == MAIL_MESSAGE)
 		inbox_delete(inbox_lookup(s, id.first), id.number);
+	if (id.kind == MAIL_JOBS)
+		awaited_watch_remove(s, id);
 	s->mail.bytes -= part_memory(v);
 	sched_free(s, v->data, v->cap);
 	v->data = NULL;
@@ -235,7 +239,10 @@ int mail_draft_make(struct dtss_sched *s, struct mail_part_id id, size_t len, st
 	if (draft.is_new && map_reserve(&s->values, &s->mem, MAIL_DRAFTS_MAX) == 0)
 		draft.value = value_new(s, part_name(name, id));
 	draft.data = draft.value ? sched_alloc(s, len) : NULL;
-	if (!draft.data || (id.kind == MAIL_MESSAGE && inbox_reserve(s, id.first) != 0)) {
+	if (id.kind == MAIL_JOBS)
+		draft.watch = awaited_watch_new(s, id, len / MAIL_JOB_LEN);
+	if (!draft.data || (id.kind == MAIL_JOBS && !draft.watch) ||
+	    (id.kind == MAIL_MESSAGE && inbox_reserve(s, id.first) != 0)) {
 		mail_draft_discard(s, &draft);
 		return DTSS_E_NOMEM;
 	}
@@ -246,6 +253,7 @@ int mail_draft_make(struct dtss_sched *s, struct mail_part_id id, size_t len, st
 void mail_draft_discard(struct dtss_sched *s, struct mail_draft *draft)
 {
 	sched_free(s, draft->data, draft->len);
+	awaited_watch_free(s, draft->watch);
 	if (draft->is_new && draft->value)
 		value_free(s, draft->value);
 	if (draft->id.kind == MAIL_MESSAGE)
@@ -265,6 +273,8 @@ static void draft_install(struct dtss_sched *s, struct mail_draft *draft)
 	s->mail.bytes += part_memory(v);
 	if (draft->id.kind == MAIL_MESSAGE)
 		inbox_insert(inbox_lookup(s, draft->id.first), draft->id.number, v);
+	if (draft->watch)
+		awaited_watch_add(s, draft->watch, v->data);
 }
 
 void mail_draft_apply(struct dtss_sched *s, struct mail_draft *draft)
@@ -306,6 +316,8 @@ static int part_check(struct mail_part_id id, const void *data, size_t len)
 		return mailbox_check(data, len);
 	case MAIL_MESSAGE:
 		return message_decode(data, len, &message) ? 0 : DTSS_E_CORRUPT;
+	case MAIL_CHILDREN:
+		return children_check(data, len);
 	case MAIL_KEYS:
 		return len > 0 && len % MAIL_DIGEST_LEN == 0 ? 0 : DTSS_E_CORRUPT;
 	default:
@@ -346,4 +358,5 @@ void mail_parts_free(struct dtss_sched *s)
 	for (size_t at = 0; map_next(&s->mail.inboxes, &at, &inbox);)
 		inbox_free(s, inbox);
 	map_fini(&s->mail.inboxes, &s->mem);
+	awaited_free(s);
 }

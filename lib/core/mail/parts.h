@@ -13,11 +13,12 @@
  *      mail/FIRST           the head: counters and waits; see mailbox.c
  *      mail/FIRST/m/NUMBER  an unread message: the time of its send (8 bytes), its name with a NUL, and its value
  *      mail/FIRST/k/PAGE    the digests of some message keys; see mail_send.c
- *      mail/FIRST/j/SERIAL  the IDs that one wait awaits, of 8 bytes each
+ *      mail/FIRST/j/SERIAL  the IDs that one wait awaits, of 8 bytes each; awaited.h indexes them
+ *      mail/FIRST/c/0       the submissions whose steps have not been recorded; see mail_children.c
  *
  * They come first in the engine's list of values, so that a search for another kind can skip them.
  */
-enum mail_part_kind { MAIL_HEAD = 0, MAIL_MESSAGE = 'm', MAIL_KEYS = 'k', MAIL_JOBS = 'j' };
+enum mail_part_kind { MAIL_HEAD = 0, MAIL_MESSAGE = 'm', MAIL_KEYS = 'k', MAIL_JOBS = 'j', MAIL_CHILDREN = 'c' };
 
 struct mail_part_id {
 	uint64_t first;
@@ -44,9 +45,10 @@ struct inbox {
 
 struct mail_state {
 	struct map inboxes;
-	struct value *last; /* of the values of mailboxes; NULL: there is none */
-	size_t count;       /* of those values */
-	uint64_t bytes;     /* about how much memory they take */
+	struct map watches, awaited; /* see awaited.h */
+	struct value *last;          /* of the values of mailboxes; NULL: there is none */
+	size_t count;                /* of those values */
+	uint64_t bytes;              /* about how much memory they take */
 };
 
 /* The new content of a part, for which everything has been allocated. */
@@ -54,7 +56,8 @@ struct mail_draft {
 	struct mail_part_id id;
 	struct value *value;
 	int is_new;
-	uint8_t *data; /* for the caller to fill in */
+	struct awaited_watch *watch; /* for the kind MAIL_JOBS */
+	uint8_t *data;               /* for the caller to fill in */
 	size_t len;
 };
 

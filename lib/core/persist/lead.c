@@ -8,6 +8,7 @@
 #include "core/owner/owner.h"
 #include "core/dispatch/avoid.h"
 #include "core/task/streams.h"
+#include "core/mail/mailbox.h"
 
 /*
  * From records to an engine that decides: joins what was loaded, starts every lease in full, and continues every wait
@@ -395,7 +396,7 @@ static int lead_resolve_tasks(struct dtss_sched *s, struct dtss_time now)
 	struct task *t = s->lead.has_finished_tasks ? ids_walk(&s->tasks, &s->lead.task) : NULL;
 
 	(void)now;
-	if (t && dtss_task_state_terminal(t->state) && (depend_awaited(t) || !task_live(t)))
+	if (t && dtss_task_state_terminal(t->state) && (depend_awaited(t) || mail_awaits_job(s, t) || !task_live(t)))
 		depend_enqueue(s, t);
 	return t != NULL;
 }

@@ -186,6 +186,8 @@ void node_cells_attach(struct dtss_node *n)
 		.submit_is_stale = cell_submit_is_stale,
 		.submit_will_wait = cell_submit_will_wait,
 		.submitter_look_up = cell_submitter_look_up,
+		.submitter_forward = cell_submitter_forward,
+		.read_task = cell_read_task,
 		.retry_is_refused = cell_retry_is_refused,
 		.has_queue = cell_has_queue,
 		.list_elsewhere = cell_list_elsewhere,

@@ -33,7 +33,7 @@ void node_answer(struct dtss_node *n, struct node_request *r, int result, uint64
 			   r->keep.failed ? DTSS_E_NOMEM :
 					    0; /* Only queries copy after the fact. */
 	n->hooks->respond(n, r, result);
-	if (seq > n->stored)
+	if (r->seq > n->stored)
 		node_queue_push_by_seq(&n->held, r);
 	else
 		node_answer_ready(n, r);

@@ -30,7 +30,8 @@ struct node_hooks {
 	node_filter *route;            /* checks the role, and passes the request to other cells */
 	node_handler *admit;           /* with a principal: checks the objects, and then calls node_request_run() */
 	node_handler *const *handlers; /* by type */
-	void (*respond)(struct dtss_node *n, struct node_request *r, int result); /* audits and filters the response */
+	void (*respond)(struct dtss_node *n, struct node_request *r,
+			int result); /* audits and filters the response; it may raise r->seq */
 
 	/* The life of the engine. */
 	int (*lead)(struct dtss_node *n, struct dtss_time now); /* loads the features' state; 0 or an error */

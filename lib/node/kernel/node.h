@@ -129,8 +129,9 @@ struct dtss_node {
 	struct node_forecasts *forecasts;
 	struct node_recorder *recorder;
 
-	int64_t wall_ns; /* of the step or the request in progress, for predicting what a submission will find */
-	uint32_t state;  /* enum dtss_node_state */
+	int64_t wall_ns;  /* of the step or the request in progress, for predicting what a submission will find */
+	uint64_t mono_ns; /* of the same moment */
+	uint32_t state;   /* enum dtss_node_state */
 	int32_t error;
 	uint32_t quiet;     /* 1: leads, but begins nothing that needs a write */
 	uint32_t dirty;     /* 1: a step has something to do */

@@ -83,7 +83,7 @@ static void request_keep_submitter(struct node_request *r, const struct dtss_req
 	struct dtss_submitter *submitter = &OP_SUBMIT(r).submitter;
 
 	*submitter = request->submitter;
-	submitter->step = keep_string(&r->keep, request->submitter.step);
+	submitter->step = NULL; /* The request begins again without it; see node_step_request(). */
 	OP_SUBMIT(r).is_follow_up = submitter->task.v != 0 || request->reserved == REQUEST_FOLLOW_UP;
 	if (submitter->task.v == 0 && r->principal != NULL && r->sender.origin == NULL) {
 		submitter->task = r->principal->task;
@@ -199,6 +199,7 @@ int node_request(struct dtss_node *n, struct dtss_time now, const struct dtss_re
 	}
 	(void)node_renew(n, now); /* a leader whose term is over must not answer from memory */
 	n->wall_ns = now.wall_ns;
+	n->mono_ns = now.mono_ns;
 	n->has_activity |= request->type == DTSS_REQUEST_SUBMIT;
 	request_act(n, now, r, request);
 	n->dirty = 1;

@@ -66,8 +66,9 @@ union request_op {
 		uint64_t conflict;    /* the task that has the key of an outbox row, but other options; or 0 */
 		size_t warn_at;       /* The search for warnings continues with this task. */
 		size_t outcome_at;    /* The outcomes of the keys of all earlier tasks have been read. */
-		struct dtss_submitter submitter; /* Its task is reset to 0 once a lookup has accepted it. */
-		node_resume *looked_up;          /* continues the request after that lookup */
+		struct dtss_submitter submitter;    /* Its task is reset to 0 once a lookup has accepted it. */
+		struct mail_submission *submission; /* NULL unless a step of a job makes the request */
+		node_resume *looked_up;             /* continues the request after that lookup */
 		uint8_t is_follow_up; /* 1: it comes from a task, and may use the allowance of a full store. */
 		uint8_t must_exist;   /* 1: it was admitted only because all its tasks existed. */
 	} submit;
@@ -91,8 +92,9 @@ union request_op {
 		uint32_t spared_states; /* A part of a bulk request leaves a task in one of these states alone. */
 	} control;
 	struct {
-		struct node_removal *removal; /* NULL until the task has been found */
-		struct node_expiry *expiry;   /* NULL if a user has requested the removal */
+		struct node_removal *removal;    /* NULL until the task has been found */
+		struct node_expiry *expiry;      /* NULL if a user has requested the removal */
+		struct node_remote_read *parent; /* NULL unless it has asked another cell for the task's parent */
 	} remove;
 	struct {
 		struct node_list *scan;
@@ -127,6 +129,7 @@ union request_op {
 		uint32_t right;         /* enum dtss_right: what the principal needs on the task */
 		int shows_values;       /* 1: it may read the task's payload, and so its messages. */
 	} mail;
+	struct node_wait_jobs *wait;
 	struct node_many *many;
 	struct node_queues *queues;
 	struct node_fire *fire; /* NULL unless it fires a schedule for a past time */
@@ -145,6 +148,7 @@ union request_op {
 #define OP_LOG(r) OP_STATE(r, log, OP_TYPE(LOG_APPEND) | OP_TYPE(LOG_READ))
 #define OP_RELAY(r) OP_STATE(r, relay, OP_TYPE(RELAY))
 #define OP_MAIL(r) OP_STATE(r, mail, OP_TYPE(SEND) | OP_TYPE(MAILBOX))
+#define OP_WAIT(r) OP_STATE(r, wait, OP_TYPE(WAIT))
 #define OP_MANY(r) OP_STATE(r, many, OP_TYPE(MANY))
 #define OP_QUEUES(r) OP_STATE(r, queues, OP_TYPE(QUEUES))
 #define OP_FIRE(r) OP_STATE(r, fire, OP_TYPE(SCHEDULE))

@@ -81,6 +81,7 @@ int node_round(struct dtss_node *n, struct dtss_time now)
 	int more, acted;
 
 	n->wall_ns = now.wall_ns;
+	n->mono_ns = now.mono_ns;
 	node_awake(n, now);
 	n->wall_offset = (uint64_t)now.wall_ns - now.mono_ns;
 	if (n->starved)

@@ -46,6 +46,13 @@ struct access_hooks {
 /* Likewise, this lists the copies of run_archive_success() instead. */
 #define RUN_LIST_SUCCESSES (UINT32_MAX - 1)
 
+/* A read of the newest try of a task in another cell. It must live as long as its request. */
+struct node_remote_read {
+	void (*visit)(struct node_request *r, const struct dtss_task_view *task); /* It must not answer the request. */
+	node_resume *then; /* continues the request, also if the read has failed */
+	int result;
+};
+
 /* What cells add to the parts below them. The function of the same name in node/cells describes each. */
 struct cell_hooks {
 	/* For operations, while n->cells exists. */
@@ -53,6 +60,10 @@ struct cell_hooks {
 			       size_t count);
 	void (*submit_will_wait)(const struct dtss_node *n, struct node_request *r);
 	int (*submitter_look_up)(struct dtss_node *n, struct dtss_time now, struct node_request *r);
+	int (*submitter_forward)(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+				 const struct dtss_request *request);
+	void (*read_task)(struct dtss_node *n, struct dtss_time now, struct node_request *r, dtss_task_id id,
+			  struct node_remote_read *read);
 	int (*retry_is_refused)(struct dtss_node *n, struct node_request *r, const char *queue);
 	int (*has_queue)(const struct dtss_node *n, const char *queue);
 	int (*list_elsewhere)(struct dtss_node *n, struct dtss_time now, struct node_request *r);

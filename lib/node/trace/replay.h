@@ -45,7 +45,8 @@ int replay_verb(struct dtss_replay *r, uint32_t kind, struct wire_in *in, uint32
 int replay_wait(struct dtss_replay *r, struct wire_in *in);
 int replay_send(struct dtss_replay *r, struct wire_in *in);
 int replay_step_recorded(struct dtss_replay *r, struct wire_in *in);
-int replay_satisfy(struct dtss_replay *r, struct wire_in *in);
+int replay_steps_begin(struct dtss_replay *r, struct wire_in *in);
+int replay_submission(struct dtss_replay *r, struct wire_in *in);
 
 /* replay_retry.c */
 int replay_retry(struct dtss_replay *r, struct wire_in *in);

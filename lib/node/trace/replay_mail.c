@@ -64,10 +64,33 @@ int replay_step_recorded(struct dtss_replay *r, struct wire_in *in)
 	return replay_whole(in) ? mail_recorded(r->sched, id, fence, &record) : 0;
 }
 
-int replay_satisfy(struct dtss_replay *r, struct wire_in *in)
+int replay_steps_begin(struct dtss_replay *r, struct wire_in *in)
 {
 	const dtss_task_id id = { wire_get64(in) };
-	const char *step = wire_get_string(in, DTSS_NAME_LEN_MAX);
+	uint64_t steps_from;
 
-	return replay_whole(in) ? mail_satisfy(r->sched, r->info.now, id, step) : 0;
+	return replay_whole(in) ? mail_steps_begin(r->sched, r->info.now, id, &steps_from) : 0;
+}
+
+int replay_submission(struct dtss_replay *r, struct wire_in *in)
+{
+	struct mail_submission submission;
+	size_t size;
+	int rc = 0;
+
+	submission.first = wire_get64(in);
+	submission.steps_from = wire_get64(in);
+	submission.step = wire_get64(in);
+	submission.tag = wire_get64(in);
+	submission.count = wire_get_count(in, DTSS_SUBMIT_MANY_MAX, sizeof(uint64_t));
+	size = (submission.count + 1) * sizeof *submission.ids;
+	submission.ids = r->mem.alloc(r->mem.ctx, size);
+	if (submission.ids == NULL)
+		return DTSS_E_NOMEM;
+	for (size_t i = 0; i < submission.count; i++)
+		submission.ids[i].v = wire_get64(in);
+	if (replay_whole(in))
+		rc = mail_submission_add(r->sched, r->info.now, &submission);
+	r->mem.release(r->mem.ctx, submission.ids, size);
+	return rc;
 }

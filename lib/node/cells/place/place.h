@@ -36,6 +36,12 @@ int cell_retry_is_refused(struct dtss_node *n, struct node_request *r, const cha
 void cell_submit_will_wait(const struct dtss_node *n, struct node_request *r);
 /* Returns 0 if the submitting task belongs to this cell. Otherwise it reads the task from its cell, for submitter_found(). */
 int cell_submitter_look_up(struct dtss_node *n, struct dtss_time now, struct node_request *r);
+/* Passes a request that has a step to the cell of its submitter. Returns 0 if that is this cell, or none of the map. */
+int cell_submitter_forward(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			   const struct dtss_request *request);
+/* Reads a task with all rights, for a request that this cell executes. It fills in read->result, or answers r with an error. */
+void cell_read_task(struct dtss_node *n, struct dtss_time now, struct node_request *r, dtss_task_id id,
+		    struct node_remote_read *read);
 /* Returns the submitter for a part of the submit r that goes to that cell. */
 struct dtss_submitter cell_submitter_for(const struct dtss_node *n, const struct node_request *r, uint32_t cell);
 int cell_has_queue(const struct dtss_node *n, const char *queue);

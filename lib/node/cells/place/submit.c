@@ -22,6 +22,7 @@ struct place_submit {
 };
 
 static cell_all_done place_again, place_looked_up;
+static void place_derive_keys(struct node_request *r, struct place_plan *plan);
 
 int cell_is_lookup(const struct node_request *r)
 {
@@ -66,7 +67,11 @@ static void place_send(struct dtss_node *n, struct dtss_time now, struct node_re
 					      .submitter = cell_submitter_for(n, r, cell),
 					      .cell_flags = r->cell.flags & DTSS_CELLS_REPEATED };
 
-	if (cell_set_next(&plan->used, cell + 1) < DTSS_CELLS_MAX)
+	if (OP_SUBMIT(r).submission != NULL) /* The job's mailbox learns of these tasks only in a later commit. */
+		place_derive_keys(r, plan);
+	if (r->keep.failed)
+		node_answer(n, r, DTSS_E_NOMEM, 0);
+	else if (cell_set_next(&plan->used, cell + 1) < DTSS_CELLS_MAX)
 		place_split(n, now, r, plan);
 	else
 		cell_forward(n, now, r, cell, &request, 0);

@@ -16,6 +16,19 @@ struct dtss_submitter cell_submitter_for(const struct dtss_node *n, const struct
 	return *submitter;
 }
 
+int cell_submitter_forward(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			   const struct dtss_request *request)
+{
+	const uint32_t cell = (uint32_t)DTSS_TASK_CELL(request->submitter.task.v);
+	struct dtss_request routed = *request;
+
+	if (cell == cell_self(n) || !cell_set_has(&n->cells->members, cell))
+		return 0;
+	routed.once = r->once;
+	cell_forward(n, now, r, cell, &routed, 0);
+	return 1;
+}
+
 /* A cell that fails to respond gives no proof, and its outage must not stop the submissions to another cell. */
 static void submitter_resume(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 			     const struct dtss_store_done *done)

@@ -15,7 +15,8 @@ int node_engine_wait(struct dtss_node *n, struct dtss_time now, const struct dts
 int node_engine_send(struct dtss_node *n, struct dtss_time now, const struct dtss_send *send);
 int node_engine_recorded(struct dtss_node *n, struct dtss_time now, dtss_task_id id, uint64_t fence,
 			 const struct dtss_step_record *record);
-int node_engine_satisfy(struct dtss_node *n, struct dtss_time now, dtss_task_id id, const char *step);
+int node_engine_steps_begin(struct dtss_node *n, struct dtss_time now, dtss_task_id id, uint64_t *ret_steps_from);
+int node_engine_submission(struct dtss_node *n, struct dtss_time now, const struct mail_submission *submission);
 int node_engine_mail_remove(struct dtss_node *n, struct dtss_time now, uint64_t first);
 
 /* --- wait.c --- */

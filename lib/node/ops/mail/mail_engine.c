@@ -69,15 +69,32 @@ int node_engine_recorded(struct dtss_node *n, struct dtss_time now, dtss_task_id
 	return rc;
 }
 
-int node_engine_satisfy(struct dtss_node *n, struct dtss_time now, dtss_task_id id, const char *step)
+int node_engine_steps_begin(struct dtss_node *n, struct dtss_time now, dtss_task_id id, uint64_t *ret_steps_from)
 {
-	const int rc = mail_satisfy(n->sched, now, id, step);
+	const int rc = mail_steps_begin(n->sched, now, id, ret_steps_from);
 	struct wire_out out;
 
-	if (rc < 0 || !node_trace_call(n, &out, TRACE_SATISFY, 0, now, rc, 8 + mail_text_bytes(step)))
+	if (rc <= 0 || !node_trace_call(n, &out, TRACE_STEPS_BEGIN, 0, now, rc, 8))
 		return rc;
 	wire_put64(&out, id.v);
-	wire_put_string(&out, step);
+	node_trace_done(n, &out);
+	return rc;
+}
+
+int node_engine_submission(struct dtss_node *n, struct dtss_time now, const struct mail_submission *submission)
+{
+	const uint64_t numbers[] = { submission->first, submission->steps_from, submission->step, submission->tag };
+	const int rc = mail_submission_add(n->sched, now, submission);
+	const size_t bytes = sizeof numbers + 4 + submission->count * sizeof(uint64_t);
+	struct wire_out out;
+
+	if (rc <= 0 || !node_trace_call(n, &out, TRACE_SUBMISSION, 0, now, rc, bytes))
+		return rc;
+	for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++)
+		wire_put64(&out, numbers[i]);
+	wire_put32(&out, (uint32_t)submission->count);
+	for (size_t i = 0; i < submission->count; i++)
+		wire_put64(&out, submission->ids[i].v);
 	node_trace_done(n, &out);
 	return rc;
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "codec/body/body.h"
 #include "node/kernel/cluster/gate.h"
+#include "node/ops/mail/child.h"
 #include "node/ops/mail/mail.h"
 #include "node/ops/ops.h"
 
@@ -36,11 +37,15 @@ void node_op_wait(struct dtss_node *n, struct dtss_time now, struct node_request
 	(void)size_import(&wait, sizeof wait, request->u.wait);
 	r->task = wait.task;
 	rc = mail_wait_check(n->sched, &wait);
-	if (rc < 0)
+	if (rc < 0) {
 		node_answer_engine(n, r, rc, dtss_sched_seq(n->sched));
-	else if (wait.job_count > 0)
-		node_answer_error(n, r, DTSS_E_UNSUPPORTED, "jobs", "a sleep or a wait for a message");
-	else if (!node_gate_refuse(n, now, r, DTSS_RELEASE, "waits"))
+		return;
+	}
+	if (node_gate_refuse(n, now, r, DTSS_RELEASE, "waits"))
+		return;
+	if (wait.job_count > 0)
+		node_wait_jobs(n, now, r, &wait);
+	else
 		node_wait_decide(n, now, r, &wait, &(struct mail_jobs_state){ 0 });
 }
 

@@ -3,6 +3,7 @@
 #include "codec/array_labels.h"
 #include "node/ops/deps/array.h"
 #include "node/ops/ops.h"
+#include "node/ops/remove/kept_jobs.h"
 #include "node/ops/task/retention_rules.h"
 #include "node/ops/mail/mail.h"
 
@@ -287,7 +288,7 @@ static void removal_begin(struct dtss_node *n, struct dtss_time now, struct node
 		node_remove_decline(n, r, 0);
 		return;
 	}
-	if (OP_REMOVE(r).expiry != NULL && node_run_removal(n, now, r, view))
+	if (OP_REMOVE(r).expiry != NULL && (node_jobs_keep(n, now, r, found) || node_run_removal(n, now, r, view)))
 		return;
 	if (m == NULL)
 		m = OP_REMOVE(r).removal = keep_take(&r->keep, sizeof *m);

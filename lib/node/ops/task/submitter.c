@@ -46,9 +46,9 @@ static uint32_t submitter_refusal(const struct dtss_submitter *submitter, const 
 }
 
 /* The response waits for the commit, because a crash could still undo the cancellation that it reports. */
-static void submitter_refuse(struct dtss_node *n, struct node_request *r, uint32_t reason)
+static void submitter_refuse(struct dtss_node *n, struct node_request *r, dtss_task_id task, uint32_t reason)
 {
-	const unsigned long long id = OP_SUBMIT(r).submitter.task.v;
+	const unsigned long long id = task.v;
 	char expected[sizeof r->expected];
 
 	if (reason == DTSS_REASON_SUBMITTER_SUPERSEDED)
@@ -107,7 +107,7 @@ static enum submitter_check submitter_check_stopped(struct dtss_node *n, struct 
 	reason = submitter_refusal(submitter, &task, links.successor);
 	if (reason == DTSS_REASON_NONE)
 		return SUBMITTER_ACCEPTED;
-	submitter_refuse(n, r, reason);
+	submitter_refuse(n, r, submitter->task, reason);
 	return SUBMITTER_REFUSED;
 }
 
@@ -125,6 +125,33 @@ enum submitter_check submitter_check(struct dtss_node *n, struct node_request *r
 	return submitter_check_stopped(n, r);
 }
 
+int submitter_refuse_superseded(struct dtss_node *n, struct node_request *r, const struct dtss_submitter *submitter)
+{
+	struct record_links links = { 0 };
+	struct dtss_task_view task;
+
+	if (submitter->task.v == 0 || attempt_is_wanted(n->sched, submitter->task, submitter->fence) ||
+	    dtss_sched_task_get(n->sched, submitter->task, &task) != 0)
+		return 0;
+	(void)retry_links(n->sched, submitter->task, &links);
+	if (submitter_refusal(submitter, &task, links.successor) != DTSS_REASON_SUBMITTER_SUPERSEDED)
+		return 0;
+	submitter_refuse(n, r, submitter->task, DTSS_REASON_SUBMITTER_SUPERSEDED);
+	return 1;
+}
+
+int submitter_refuse_ended(struct dtss_node *n, struct node_request *r, const struct dtss_submitter *submitter)
+{
+	if (dtss_sched_fence_live(n->sched, submitter->task, submitter->fence) &&
+	    retry_newest(n->sched, submitter->task).v == submitter->task.v)
+		return 0;
+	node_answer_words(r, &(struct dtss_problem){ "submitter",
+						     "a running attempt, because only that can record the step", 0 });
+	r->reason = DTSS_REASON_SUBMITTER_SUPERSEDED;
+	node_answer(n, r, DTSS_E_FENCED, node_engine_seq(n));
+	return 1;
+}
+
 void submitter_found(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 		     const struct dtss_task_view *task, uint64_t successor)
 {
@@ -137,7 +164,7 @@ void submitter_found(struct dtss_node *n, struct dtss_time now, struct node_requ
 		r->resume = OP_SUBMIT(r).looked_up;
 		r->resume(n, now, r, NULL);
 	} else if (!node_once_begin(n, now, r, r->deps.count)) {
-		submitter_refuse(n, r, reason);
+		submitter_refuse(n, r, submitter->task, reason);
 	}
 }
 

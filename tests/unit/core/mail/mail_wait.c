@@ -226,8 +226,9 @@ START_TEST(a_wait_for_jobs_ends_when_it_is_satisfied)
 	ck_assert_uint_eq(mail_reason(e.s, job), DTSS_REASON_AWAITING_JOBS);
 	ck_assert_str_eq(engine_text(&e, job), "waits for task 2 to finish, without a timeout");
 	ck_assert_uint_eq(mailbox_of(job).waits[0].jobs[0].v, other.v);
-	ck_assert_int_eq(mail_satisfy(e.s, e.now, job, "another"), DTSS_E_NOT_FOUND);
-	ck_assert_int_eq(mail_satisfy(e.s, e.now, job, "jobs"), 0);
+	assert_state(DTSS_TASK_DELAYED);
+	ck_assert_int_eq(dtss_sched_cancel(e.s, e.now, other, &(int){ 0 }), 0);
+	engine_pump(&e);
 	assert_state(DTSS_TASK_READY);
 }
 END_TEST

@@ -1,0 +1,64 @@
+/* SPDX-License-Identifier: MIT */
+#include "node/ops/remove/kept_jobs.h"
+
+#include "codec/task/ancestors.h"
+#include "node/ops/mail/mail.h"
+
+static int kept_is_by_age(const struct node_request *r)
+{
+	return OP_REMOVE(r).expiry->reason == EXPIRY_AGE;
+}
+
+static void kept_visit_parent(struct node_request *r, const struct dtss_task_view *parent)
+{
+	const int may_be_continued = parent->state != DTSS_TASK_SUCCEEDED && kept_is_by_age(r);
+
+	OP_REMOVE(r).expiry->is_released = dtss_task_state_terminal(parent->state) && !may_be_continued;
+}
+
+/* A cell that fails to respond gives no proof that the parent has finished. */
+static void kept_parent_read(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			     const struct dtss_store_done *done)
+{
+	struct node_expiry *expiry = OP_REMOVE(r).expiry;
+
+	(void)now, (void)done;
+	expiry->is_released |= OP_REMOVE(r).parent->result == DTSS_E_NOT_FOUND;
+	if (expiry->is_released)
+		node_lookup(n, r);
+	else
+		node_remove_decline(n, r, 0);
+}
+
+static void kept_ask_cell(struct dtss_node *n, struct dtss_time now, struct node_request *r, uint64_t parent)
+{
+	const struct node_remote_read read = { .visit = kept_visit_parent, .then = kept_parent_read };
+
+	OP_REMOVE(r).parent = keep_bytes(&r->keep, &read, sizeof read);
+	if (OP_REMOVE(r).parent != NULL)
+		n->ops->cells->read_task(n, now, r, (dtss_task_id){ parent }, OP_REMOVE(r).parent);
+	else
+		node_answer(n, r, DTSS_E_NOMEM, 0);
+}
+
+static int kept_by_local_parent(const struct dtss_node *n, const struct node_request *r, uint64_t parent)
+{
+	return parent != 0 &&
+	       (mail_job_unfinished(n->sched, parent) != 0 || (kept_is_by_age(r) && mail_keeps_steps(n->sched, parent)));
+}
+
+int node_jobs_keep(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct node_found *found)
+{
+	const struct node_expiry *expiry = OP_REMOVE(r).expiry;
+	const uint64_t parent = expiry->reason != EXPIRY_OVERFLOW ? ancestors_parent(found->view->spec) : 0;
+
+	if (mail_job_is_awaited(n->sched, node_mail_first(found->view, &found->links)) ||
+	    kept_by_local_parent(n, r, parent)) {
+		node_remove_decline(n, r, 0);
+		return 1;
+	}
+	if (parent == 0 || DTSS_TASK_CELL(parent) == n->sched_cfg.cell || n->cells == NULL || expiry->is_released)
+		return 0;
+	kept_ask_cell(n, now, r, parent);
+	return 1;
+}
