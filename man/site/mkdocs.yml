@@ -34,7 +34,7 @@ extra:
       Languages: dtss.7 dtss_embedding.7 dtss_threads.7 dtss_cpp.7 dtss_python*.7 dtss_django.7 dtss_go.7 dtss_sql.7
       Protocols: dtss_http.7 dtss_grpc.7 dtss_api_v1.7
       C applications: dtss_app_*.3 dtss_job_*.3
-      C nodes: dtss_node_*.3 dtss_principal.3
+      C nodes: dtss_node_*.3 dtss_mailbox.3 dtss_principal.3
       C scheduler engine: dtss_sched_*.3
       C agent engine: dtss_agent_*.3
       C simulation and traces: dtss_sim_*.3 dtss_trace*.3 dtss_replay_*.3

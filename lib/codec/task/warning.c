@@ -64,6 +64,9 @@ static const struct warning_wording {
 
 	{ DTSS_WARNING_REPEATED_STEP, DTSS_SUBJECT_ATTEMPT,
 	  "called step \"@\" again and got the first call's result; give each call its own name", "NAME" },
+	{ DTSS_WARNING_UNREPLAYED_STEPS, DTSS_SUBJECT_ATTEMPT,
+	  "ended without reaching its recorded step @; if a deploy has renamed that step, its work has run twice, so keep the names of steps while jobs wait",
+	  "NAME" },
 	{ DTSS_WARNING_IGNORED_FIELD, DTSS_SUBJECT_ATTEMPT,
 	  "ran without @, which its worker's code does not know; deploy workers before producers, and keep a renamed field until its jobs have run; a strict job would wait",
 	  "a field" },

@@ -35,7 +35,7 @@ static const struct {
 	FIXED(dtss_work, 32),           FIXED(dtss_worker_view, 112),   FIXED(dtss_zone, 128),
 	FIXED(dtss_worker_health, 32),  FIXED(dtss_graph_problem, 40),  FIXED(dtss_outcome, 24),
 	FIXED(dtss_warning, 424),       FIXED(dtss_job_counts, 128),    FIXED(dtss_queue_health, 32),
-	FIXED(dtss_failure, 664),       FIXED(dtss_worker_process, 24),
+	FIXED(dtss_failure, 664),       FIXED(dtss_worker_process, 24), FIXED(dtss_step_record, 80),
 };
 
 /* These may grow, because the library writes no more than the caller's size, or BATCH_WRITTEN. */

@@ -22,7 +22,7 @@ static const struct {
 	const char *detail;
 	struct dtss_typed_outcome typed;
 } forms[] = {
-	{ 2, NULL, { .err = 2 } }, { -1, NULL, { .err = -1 } }, { 65543, NULL, { .err = 65543 } },
+	{ 2, NULL, { .err = 2 } }, { -1, NULL, { .err = -1 } }, { 65545, NULL, { .err = 65545 } },
 	{ 65536, NULL, { .circumstance = DTSS_CIRCUMSTANCE_PERMANENT } },
 	{ 65537, NULL, { .circumstance = DTSS_CIRCUMSTANCE_DECLINED } },
 	{ 65538, NULL, { .circumstance = DTSS_CIRCUMSTANCE_SILENT_CHECK } },
@@ -30,6 +30,8 @@ static const struct {
 	{ 65540, NULL, { .circumstance = DTSS_CIRCUMSTANCE_PREFETCHED } },
 	{ 65541, NULL, { .circumstance = DTSS_CIRCUMSTANCE_TRANSIENT } },
 	{ 65542, NULL, { .circumstance = DTSS_CIRCUMSTANCE_STORAGE } },
+	{ 65543, NULL, { .circumstance = DTSS_CIRCUMSTANCE_SUSPENDED } },
+	{ 65544, NULL, { .circumstance = DTSS_CIRCUMSTANCE_CONTINUED } },
 	{ 65550, NULL, { .circumstance = DTSS_CIRCUMSTANCE_LOST_STOPPING } },
 	{ 65551, NULL, { .circumstance = DTSS_CIRCUMSTANCE_LOST_SHARED } },
 	{ 65552, NULL, { .circumstance = DTSS_CIRCUMSTANCE_LOST_ALONE } },
@@ -80,7 +82,7 @@ END_TEST
 START_TEST(a_long_message_is_cut_and_a_contradiction_is_rejected)
 {
 	static const struct dtss_typed_outcome invalid[] = {
-		{ .circumstance = 12 },
+		{ .circumstance = DTSS_CIRCUMSTANCE_CONTINUED + 1 },
 		{ .circumstance = 1, .err = 2 },
 		{ .delay_ms = 1 },
 		{ .cpu_ms = 1 },

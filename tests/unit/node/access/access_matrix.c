@@ -62,6 +62,10 @@ static const struct row {
 	{ R(LOG_APPEND), DTSS_LOG_STDOUT, "YY DD DD DD YF DD YD YD" },
 	{ R(LOG_APPEND), DTSS_LOG_RESULT, "YY DD DD DD YF DD YD YD" },
 	{ R(LOG_APPEND), DTSS_LOG_INPUT,  "YY YY YF DD DD DD YF YY" },
+	{ R(WAIT), 0,                     "YY DD DD DD YF DD YD YD" },
+	{ R(SEND), 0,                     "YY YY YN DD DD DD YN YY" },
+	{ R(MAILBOX), 0,                  "YY YY YN YN YN DD YN YY" },
+	{ R(MAILBOX), 1 /* finished */,   "YY YY YN YN NN DD YN YY" },
 	{ R(HEARTBEAT), 0,                "YY DD DD DD YD DD DD DD" },
 	{ R(DESCRIBE_WORKER), 0,          "YY DD DD DD YD DD DD DD" },
 	{ R(PLACE), 0,                    "YY YY DD DD DD DD DD YY" },
@@ -197,7 +201,7 @@ static dtss_task_id target(const struct side *side, const struct row *row)
 {
 	if (row->type == R(RETRY) || row->type == R(REMOVE) || row->variant == 1)
 		return side->finished;
-	if (row->type == R(GET) || row->type == R(EXPLAIN))
+	if (row->type == R(GET) || row->type == R(EXPLAIN) || row->type == R(MAILBOX))
 		return side->running;
 	if (row->type == R(PROMOTE))
 		return side->delayed;
@@ -228,6 +232,8 @@ static int ask_request(const struct dtss_principal *p, const struct side *side, 
 						   .key = side->name,
 						   .fields = DTSS_SHARE_RATE | DTSS_SHARE_REMOVE };
 	const struct dtss_limit_query owned = { .size = sizeof owned, .owner = side->name };
+	const struct dtss_wait wait = { sizeof wait, side->running, side->fence, "receive", .message_name = "go" };
+	const struct dtss_send message = { sizeof message, side->running, .name = "go" };
 	/* clang-format off */
 	const struct dtss_request requests[] = {
 		{ .type = R(SUBMIT), .u.submit = { &spec, 1 } },
@@ -240,6 +246,8 @@ static int ask_request(const struct dtss_principal *p, const struct side *side, 
 		{ .type = R(EVENTS) },
 		{ .type = R(LOG_READ), .u.log_read = { side->running, 0, { .stream = row->variant, .len = 1 } } },
 		{ .type = R(LOG_APPEND), .u.log_append = { side->running, chunk } },
+		{ .type = R(WAIT), .u.wait = &wait },
+		{ .type = R(SEND), .u.send = &message },
 		{ .type = R(HEARTBEAT), .u.heartbeat = &hb },
 		{ .type = R(DESCRIBE_WORKER), .u.description = &description },
 		{ .type = R(PLACE) },

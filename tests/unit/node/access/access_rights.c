@@ -565,6 +565,8 @@ static const uint32_t harmless[][2] = {
 	{ R(RELEASE) },
 	{ R(REMOVE) },
 	{ R(LOG_APPEND) },
+	{ R(WAIT) },
+	{ R(SEND) },
 	{ R(HEARTBEAT) },
 	{ R(DESCRIBE_WORKER) },
 	{ R(PLACE) },
