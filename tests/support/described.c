@@ -105,12 +105,14 @@ static int scalar_fits(const json_t *schema, const char *type, const json_t *val
 	return json_is_string(value) && !words;
 }
 
-/* Only the arguments and the result of a job may be any JSON value. */
+/* Only the arguments, the result and the step values of a job may be any JSON value. */
 static int is_job_value(const char *where)
 {
 	const char *member = strrchr(where, '.');
 
-	return member && (strcmp(member, ".args") == 0 || strcmp(member, ".result") == 0);
+	if (!member)
+		return 0;
+	return strcmp(member, ".args") == 0 || strcmp(member, ".result") == 0 || strcmp(member, ".value") == 0;
 }
 
 static int fits(struct look *look, json_t *schema, const json_t *value, const char *where)

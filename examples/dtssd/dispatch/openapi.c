@@ -14,6 +14,7 @@
 #include "dtssd/auth/api_session.h"
 #include "dtssd/auth/session.h"
 #include "dtssd/durable/durable.h"
+#include "dtssd/lease/api_lease.h"
 #include "dtssd/lists/listing.h"
 #include "dtssd/http/cell_headers.h"
 #include "dtssd/raft/raft.h"
@@ -251,6 +252,8 @@ static json_t *raw_content(const char *type)
 
 static int may_omit_body(const struct route *route)
 {
+	if (route->handle == api_lease_steps_append || route->handle == api_lease_wait_check)
+		return 0;
 	return route->handle == api_schedule_fire || route->handle == api_run_rerun ||
 	       route->handle == api_worker_verb || strstr(route->path, "{lease}");
 }

@@ -21,6 +21,7 @@
 #include "dtssd/cluster/pause.h"
 #include "dtssd/durable/durable.h"
 #include "dtssd/lease/api_lease.h"
+#include "dtssd/lease/steps_call.h"
 #include "dtssd/raft/raft.h"
 #include "dtssd/runs/api_run.h"
 #include "dtssd/summary/summary.h"
@@ -119,6 +120,14 @@ const struct route routes[] = {
 	      "Record the failure of a leased job", &api_lease_failure, &api_lease_ended),
 	ROUTE("POST", V2 "/leases/{lease}/release", WORKERS, api_lease_release, ROUTE_COMMIT, NULL,
 	      "Return a leased job without using a retry", &api_lease_delay, &api_lease_ended),
+	ROUTE("GET", V2 "/leases/{lease}/steps", WORKERS, api_lease_steps_read, 0, &api_lease_steps_query,
+	      "Read the step records of a leased job", NULL, &api_lease_step_page),
+	ROUTE("POST", V2 "/leases/{lease}/steps", WORKERS, api_lease_steps_append, ROUTE_COMMIT, NULL,
+	      "Record steps of a leased job", &api_lease_steps, &api_lease_steps_stored),
+	ROUTE("POST", V2 "/leases/{lease}/wait", WORKERS, api_lease_wait_check, ROUTE_COMMIT, NULL,
+	      "Check a wait of a leased job, and record its end", &api_lease_wait, &api_lease_record),
+	ROUTE("POST", V2 "/leases/{lease}/suspend", WORKERS, api_lease_suspend, ROUTE_COMMIT, NULL,
+	      "Return a leased job until one of its pending waits is over", &api_lease_suspension, &api_lease_ended),
 	ROUTE("GET", V2 "/workers", NODE, api_workers_list, 0, NULL, "List workers, sorted by name", NULL,
 	      &api_worker_page),
 	VERB_ROUTE(DTSS_REQUEST_DRAIN, "POST", V2 "/workers/{name}/drain", NODE, api_worker_verb,

@@ -19,5 +19,6 @@ extern const struct json_shape api_mailbox_query, api_mailbox;
 #define STEPS_LIMIT_MAX 1000 /* of the parameters limit and last */
 void api_task_steps(struct exchange *x);
 extern const struct json_shape api_steps_query, api_step_list;
+extern const struct json_words api_step_kinds;
 
 #endif

@@ -38,14 +38,14 @@ struct entry {
 static const char *const kind_names[] = { DTSS_STEP_KIND_MAP(WORD) };
 static const char *const verdict_names[] = { DTSS_VERDICT_MAP(WORD) };
 #undef WORD
-static const struct json_words kinds = { kind_names, 0, DTSS_STEP_KINDS };
+const struct json_words api_step_kinds = { kind_names, 0, DTSS_STEP_KINDS };
 static const struct json_words verdicts = { verdict_names, DTSS_VERDICT_MESSAGE, DTSS_VERDICT_SUSPEND };
 
 #define ENTRY(member) JSON_MEMBER(struct entry, member)
 static const struct json_field entry_fields[] = {
 	{ ENTRY(name), .kind = &kind_text, .flags = JSON_THERE | JSON_WITHIN },
 	{ ENTRY(bytes), .kind = &kind_number, .flags = JSON_THERE, .about = "Size of the step's value" },
-	{ ENTRY(kind), .kind = &kind_word, .words = &kinds, .flags = JSON_THERE },
+	{ ENTRY(kind), .kind = &kind_word, .words = &api_step_kinds, .flags = JSON_THERE },
 	{ ENTRY(text), .kind = &kind_text, .flags = JSON_THERE | JSON_WITHIN,
 	  .about = "What the job did, for people; jobs, error and preview complete it" },
 	{ ENTRY(verdict), .kind = &kind_word, .words = &verdicts, .about = "How a wait ended" },

@@ -102,6 +102,7 @@ struct server {
 	uint64_t due_ns;                             /* no deadline among them is earlier */
 	size_t open;                                 /* exchanges that have begun and have not completed */
 	size_t bodies;                               /* bytes that their bodies take */
+	size_t journals_bytes;                       /* see lease/journal.h; a journal can outlive server.leases */
 	uint64_t away_ms;                            /* so long it leaves them their work */
 	uint64_t leave_ns;                           /* so long agents may still be told that it goes */
 	uint64_t listen_ns;                          /* until then, it waits for the stop deadlines of workers */

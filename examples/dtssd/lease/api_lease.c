@@ -4,6 +4,7 @@
 
 #include <inttypes.h>
 #include <string.h>
+#include "common/utf8.h"
 #include "dtssd/api/job.h"
 #include "dtssd/base/proxy_worker.h"
 #include "dtssd/lease/call.h"
@@ -16,11 +17,11 @@
 
 /* The members of all bodies. */
 struct body {
-	const char *worker, *lease, *result_base64, *error;
+	const char *worker, *lease, *result_base64, *error, *unreplayed_step;
 	const char **handlers, **queues, **tags, **started, **returned;
 	struct body *complete;
 	size_t handler_count, queue_count, tag_count, complete_count, started_count, returned_count;
-	uint32_t max, slots, prefetch, retry, extended_leases, report_retry, release;
+	uint32_t max, slots, prefetch, retry, extended_leases, report_retry, release, steps;
 	uint64_t wait_ms, retry_after_ms, delay_ms, duration_ms;
 	struct dtss_progress progress;
 	struct dtss_worker_process process;
@@ -50,9 +51,10 @@ static const struct json_field result_fields[] = {
 	{ BODY(result_base64), .kind = &kind_text, .about = "A binary result in Base64, instead of result" },
 	{ BODY(duration_ms), .kind = &kind_number, .max = DTSS_DURATION_MS_MAX,
 	  .about = "How long the handler has run" },
+	{ BODY(unreplayed_step), .kind = &kind_text, .about = "A recorded step that the handler has not reached" },
 };
 static const struct json_shape completion = { JSON_SHAPE("LeaseCompletion", result_fields, struct body) };
-const struct json_shape api_lease_result = { "LeaseResult", result_fields + 1, 3, sizeof(struct body), 0, NULL };
+const struct json_shape api_lease_result = { "LeaseResult", result_fields + 1, 4, sizeof(struct body), 0, NULL };
 
 static const struct json_field request_fields[] = {
 	{ BODY(worker), .kind = &kind_text, .min = 1, .about = "Name of this process; required unless max is 0" },
@@ -66,6 +68,7 @@ static const struct json_field request_fields[] = {
 	  .about = "Leases to complete first" },
 	{ BODY(extended_leases), .kind = &kind_truth,
 	  .about = "Ask for extended leases, with which long jobs outlast an outage" },
+	{ BODY(steps), .kind = &kind_truth, .about = "Add the job's step records to a lease if they are few" },
 	{ BODY(slots), .kind = &kind_number, .max = LEASES_MAX,
 	  .about = "Number of jobs that the whole worker runs at a time" },
 	{ BODY(prefetch), .kind = &kind_number, .max = LEASES_MAX,
@@ -113,6 +116,9 @@ static const struct json_field delay_fields[] = {
 };
 const struct json_shape api_lease_delay = { JSON_SHAPE("LeaseDelay", delay_fields, struct body) };
 
+static const struct json_field suspension_fields[] = { REPORT_RETRY };
+const struct json_shape api_lease_suspension = { JSON_SHAPE("LeaseSuspension", suspension_fields, struct body) };
+
 /* ---- the routes ---- */
 
 /* The parsed body of a request. A step returns 0, or an error that is in the reader's problem. */
@@ -156,6 +162,13 @@ static void handle(struct exchange *x, int (*step)(struct exchange *x, struct pa
 	exchange_drop_body(x);
 }
 
+static void report_describe(struct report *report, const struct body *b)
+{
+	report->duration_ms = b->duration_ms;
+	if (b->unreplayed_step)
+		(void)utf8_cut(report->unreplayed_step, sizeof report->unreplayed_step, b->unreplayed_step);
+}
+
 static int act(struct exchange *x, const struct body *b, uint32_t wanted, struct job_bytes output,
 	       const struct dtss_attempt_facts *facts)
 {
@@ -165,7 +178,7 @@ static int act(struct exchange *x, const struct body *b, uint32_t wanted, struct
 		c->actions->lease = strdup(x->segment);
 		c->actions->wanted = wanted;
 		c->actions->reports_retry = b->report_retry != 0;
-		c->actions->report.duration_ms = b->duration_ms;
+		report_describe(&c->actions->report, b);
 		lease_action_begin(c->actions, output, facts, &b->process);
 	}
 	return 0;
@@ -241,6 +254,13 @@ static int release_step(struct exchange *x, struct parsed *in)
 	const struct dtss_attempt_facts facts = { .control = DTSS_CONTROL_SNOOZE,
 						  .delay_ms = in->body.delay_ms,
 						  .keeps_record = 1 };
+
+	return act(x, &in->body, DTSS_REASON_RELEASED, (struct job_bytes){ 0 }, &facts);
+}
+
+static int suspend_step(struct exchange *x, struct parsed *in)
+{
+	const struct dtss_attempt_facts facts = { .control = DTSS_CONTROL_SUSPEND };
 
 	return act(x, &in->body, DTSS_REASON_RELEASED, (struct job_bytes){ 0 }, &facts);
 }
@@ -387,7 +407,7 @@ static void take_reports(struct exchange *x, struct lease_call *c, const struct 
 		a->is_return = is_return;
 		a->lease = strdup(item->lease);
 		a->wanted = a->is_return ? DTSS_REASON_RELEASED : DTSS_REASON_SUCCEEDED;
-		a->report.duration_ms = item->duration_ms;
+		report_describe(&a->report, item);
 		lease_action_begin(a, item->result, &(struct dtss_attempt_facts){ 0 }, NULL);
 	}
 	lease_call_advance(x, 0);
@@ -424,6 +444,7 @@ static int take_step(struct exchange *x, struct parsed *in)
 		rc = prefetching_check(x, in);
 	if (rc == 0 && c && (c->demand.room = b->max) > 0) {
 		c->demand.wishes = (struct wishes){ b->slots, b->prefetch, b->extended_leases };
+		c->delivery.includes_steps = b->steps != 0;
 		rc = proxy_wait(&c->demand, b->worker, &tags, &handlers, &in->reader.problem);
 		if (rc == 0)
 			proxy_describe(c->demand.proxy, &b->process);
@@ -458,4 +479,9 @@ void api_lease_fail(struct exchange *x)
 void api_lease_release(struct exchange *x)
 {
 	handle(x, release_step);
+}
+
+void api_lease_suspend(struct exchange *x)
+{
+	handle(x, suspend_step);
 }

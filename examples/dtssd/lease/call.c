@@ -81,6 +81,19 @@ static const struct problem *action_problem(const struct action *a, struct probl
 	return a->code ? p : NULL;
 }
 
+void lease_refuse(struct exchange *x, dtss_task_id task, int code, uint32_t reason)
+{
+	struct problem p = { 0 };
+
+	if (code != DTSS_E_NOT_LEADER) {
+		reply_problem(x, action_problem(&(struct action){ .code = code, .reason = reason }, &p));
+		return;
+	}
+	problem_set(&p, code, "the lease belongs to cell %u, but this scheduler serves cell %u",
+		    (unsigned)DTSS_TASK_CELL(task.v), (unsigned)x->server->sched->cell);
+	cell_send_elsewhere(x, MHD_HTTP_SERVICE_UNAVAILABLE, &p);
+}
+
 /* Responds to a call that has only this action. */
 static void action_reply(struct exchange *x, const struct action *a)
 {
@@ -278,7 +291,9 @@ static void action_answered(struct exchange *x, const struct dtss_answer *answer
 {
 	struct action *a = &((struct lease_call *)x->state)->actions[x->answer_index];
 
-	if (answer->type == DTSS_REQUEST_GET && answer->result == 0) {
+	if (answer->type == DTSS_REQUEST_LOG_READ) {
+		delivery_take_steps(&((struct lease_call *)x->state)->delivery, answer);
+	} else if (answer->type == DTSS_REQUEST_GET && answer->result == 0) {
 		action_judge(a, answer->u.task);
 	} else if (answer->type == DTSS_REQUEST_GET) {
 		action_end(a, answer->result == DTSS_E_NOT_FOUND ? 0 : answer->result, DTSS_REASON_LOST);
@@ -313,6 +328,11 @@ static struct dtss_request append_of(const struct action *a, uint32_t stream, co
 static const struct dtss_attempt_facts survived = { .cause = DTSS_CAUSE_LOST,
 						    .message = "the worker returned after its lease had expired" };
 
+/* After a snooze or a suspension, the next run would continue a stream of steps whose end is unknown. */
+static const struct dtss_attempt_facts unsettled = { .exit_code = 1,
+						     .outage = DTSS_CIRCUMSTANCE_TRANSIENT,
+						     .message = "the job's last step record may not have been stored" };
+
 void lease_action_begin(struct action *a, struct job_bytes output, const struct dtss_attempt_facts *facts,
 			const struct dtss_worker_process *process)
 {
@@ -322,13 +342,9 @@ void lease_action_begin(struct action *a, struct job_bytes output, const struct 
 	struct dtss_request append = append_of(a, output_stream(a, facts), output.data, output.len);
 	struct dtss_attempt_facts all;
 	struct holding h;
-	struct problem p;
 
-	if (rc == DTSS_E_NOT_LEADER) {
-		problem_set(&p, rc, "the lease belongs to cell %u, but this scheduler serves cell %u",
-			    (unsigned)DTSS_TASK_CELL(a->report.task.v), (unsigned)x->server->sched->cell);
-		cell_send_elsewhere(x, MHD_HTTP_SERVICE_UNAVAILABLE, &p);
-	}
+	if (rc == DTSS_E_NOT_LEADER)
+		lease_refuse(x, a->report.task, rc, DTSS_REASON_NONE);
 	if (rc != 0) {
 		action_end(a, rc, DTSS_REASON_LOST);
 		return;
@@ -356,6 +372,8 @@ void lease_action_begin(struct action *a, struct job_bytes output, const struct 
 		return;
 	}
 	all = releases && !h.is_live ? survived : *facts;
+	if (releases && h.is_live && proxy_has_unsettled_steps(h.proxy, a->report.fence))
+		all = unsettled;
 	all.size = sizeof all;
 	all.stop = h.stop;
 	a->report.is_storing = succeeds && output.data && !h.stop;

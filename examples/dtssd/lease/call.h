@@ -42,5 +42,7 @@ void lease_action_begin(struct action *a, struct job_bytes output, const struct 
 			const struct dtss_worker_process *process);
 /* Responds when nothing is outstanding, or at once after an error that concerns the whole call. */
 void lease_call_advance(struct exchange *x, int error);
+/* Responds with an error of lease_parse(), or with DTSS_E_FENCED and the reason why the attempt has ended. */
+void lease_refuse(struct exchange *x, dtss_task_id task, int code, uint32_t reason);
 
 #endif

@@ -5,15 +5,17 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
-#include "common/base64.h"
 #include "common/packed.h"
 #include "dtssd/api/job.h"
 #include "dtssd/api/lease_text.h"
 #include "dtssd/auth/auth.h"
 #include "dtssd/http/relay.h"
+#include "dtssd/lease/records.h"
+#include "dtssd/lease/value.h"
 
 #define RESPONSE_MAX 67108864
-#define ENCODED_CHUNK 768 /* a multiple of 3, so that only the last chunk is padded */
+#define FEW_STEPS_BYTES 262144       /* A lease includes shorter streams of steps, */
+#define STEPS_RESPONSE_BYTES 4194304 /* as long as the response is shorter than this. */
 
 struct value {
 	struct text text;
@@ -69,36 +71,16 @@ int lease_parse(const struct exchange *x, const char *text, dtss_task_id *ret_ta
 
 /* ---- a lease as JSON ---- */
 
-static void put_base64(struct text *t, const uint8_t *bytes, size_t len)
-{
-	char encoded[BASE64_LEN(ENCODED_CHUNK) + 1];
-
-	text_add(t, "\"", 1);
-	for (size_t i = 0; i < len; i += ENCODED_CHUNK) {
-		const size_t chunk = len - i < ENCODED_CHUNK ? len - i : ENCODED_CHUNK;
-
-		text_add(t, base64_encode(encoded, bytes + i, chunk, BASE64_STANDARD), BASE64_LEN(chunk));
-	}
-	text_add(t, "\"", 1);
-}
-
-/* JSON passes unchanged, so that no number is rounded. Other bytes go into the Base64 field, which is the next one. */
 static void value_write(struct text *t, const struct json_field *field, const void *base)
 {
 	const struct value *v = (const void *)((const char *)base + field->offset);
-	json_t *json = NULL;
 
-	if (v->is_present && strlen(v->text.bytes) == v->text.len - 1)
-		json = json_loads(v->text.bytes, JSON_DECODE_ANY | JSON_ALLOW_NUL | JSON_DECODE_INT_AS_REAL, NULL);
-	if (v->is_present)
-		text_key(t, field[!json].name);
-	if (json && v->is_quoted)
-		text_string(t, v->text.bytes);
-	else if (json)
-		text_json(t, v->text.bytes, v->text.len - 1);
-	else if (v->is_present)
-		put_base64(t, (const uint8_t *)v->text.bytes, v->text.len - 1);
-	json_decref(json);
+	if (!v->is_present)
+		return;
+	if (v->is_quoted && lease_value_is_json(v->text.bytes, v->text.len - 1))
+		text_put_string(t, field->name, v->text.bytes);
+	else
+		lease_value_put(t, field, v->text.bytes, v->text.len - 1);
 }
 
 /* Ends the text with a NUL. Returns 0 if there is no memory. */
@@ -115,6 +97,7 @@ struct lease_view {
 	uint32_t attempt, prefetched;
 	const char *handler, *queue, *traceparent, *token, *index;
 	struct value args;
+	const struct text *steps; /* NULL: the lease does not include them. */
 	const struct input *dependencies;
 	const struct dtss_pair *env;
 	size_t dependency_count, env_count;
@@ -129,16 +112,26 @@ static void index_write(struct text *t, const struct json_field *field, const vo
 		text_put_number(t, field->name, strtoull(index, NULL, 10));
 }
 
-static void nothing_write(struct text *t, const struct json_field *field, const void *base)
+static void steps_write(struct text *t, const struct json_field *field, const void *base)
 {
-	(void)t, (void)field, (void)base;
+	const struct text *steps = ((const struct lease_view *)base)->steps;
+
+	if (!steps)
+		return;
+	text_put_open(t, field->name, '[');
+	if (steps->len > 0)
+		text_json(t, steps->bytes, steps->len);
+	text_close(t, ']');
 }
 
 static const struct json_field input_fields[] = {
 	{ JSON_MEMBER(struct input, id), .kind = &kind_number, .max = DTSS_TASK_ID_MAX, .flags = JSON_THERE },
 	{ JSON_MEMBER(struct input, result), .kind = &kind_args, .write = value_write,
 	  .about = "Its result; absent if it has none, or is an array" },
-	{ .name = "result_base64", .kind = &kind_text, .write = nothing_write, .about = "A result that is not JSON" },
+	{ .name = "result_base64",
+	  .kind = &kind_text,
+	  .write = lease_value_write_nothing,
+	  .about = "A result that is not JSON" },
 };
 static const struct json_shape input = { JSON_SHAPE("LeaseDependency", input_fields, struct input), .tolerant = 1 };
 
@@ -151,7 +144,10 @@ static const struct json_field lease_fields[] = {
 	{ VIEW(handler), .kind = &kind_text, .flags = JSON_THERE },
 	{ VIEW(queue), .kind = &kind_text, .flags = JSON_THERE },
 	{ VIEW(args), .kind = &kind_args, .write = value_write, .about = "The payload; null if it is empty" },
-	{ .name = "args_base64", .kind = &kind_text, .write = nothing_write, .about = "A payload that is not JSON" },
+	{ .name = "args_base64",
+	  .kind = &kind_text,
+	  .write = lease_value_write_nothing,
+	  .about = "A payload that is not JSON" },
 	{ VIEW(expires_in_ms), .kind = &kind_number, .max = DTSS_DURATION_MS_MAX, .flags = JSON_THERE },
 	{ .name = "dependencies",
 	  .kind = &kind_objects,
@@ -165,6 +161,11 @@ static const struct json_field lease_fields[] = {
 	{ VIEW(traceparent), .kind = &kind_text },
 	{ VIEW(token), .kind = &kind_text, .about = "Acts for the task's owner until the lease ends" },
 	{ VIEW(prefetched), .kind = &kind_truth, .about = "The job waits for a slot; report its start, or return it" },
+	{ .name = "steps",
+	  .kind = &kind_objects,
+	  .write = steps_write,
+	  .of = &api_lease_record,
+	  .about = "All step records of the job, if they were requested and are few" },
 };
 const struct json_shape api_lease = { JSON_SHAPE("Lease", lease_fields, struct lease_view), .tolerant = 1 };
 
@@ -215,6 +216,9 @@ static void inputs_free(struct delivery *d)
 	d->inputs = NULL;
 	d->fetched = d->bytes = 0;
 	d->failure = NULL;
+	text_fini(&d->steps);
+	d->steps = (struct text){ 0 };
+	d->has_read_steps = d->has_steps = 0;
 }
 
 static void input_fetched(void *ctx)
@@ -261,6 +265,34 @@ static int input_fetch(struct delivery *d)
 	api_task_result(fetch);
 	exchange_release(fetch);
 	return 1;
+}
+
+/* The steps only save the worker a request, so the lease lacks them after any error. */
+void delivery_take_steps(struct delivery *d, const struct dtss_answer *answer)
+{
+	size_t used;
+
+	if (answer->result == 0 && answer->u.log.len < FEW_STEPS_BYTES &&
+	    records_write(&d->steps, answer->u.log.data, answer->u.log.len, &used) == 0)
+		d->has_steps = used == answer->u.log.len && !d->steps.failed;
+	delivery_run(d);
+}
+
+/* Returns 1 if it has begun to read the grant's steps. */
+static int steps_fetch(struct delivery *d, const struct grant *g)
+{
+	struct dtss_request request = { .type = DTSS_REQUEST_LOG_READ };
+
+	if (!d->includes_steps || d->has_read_steps)
+		return 0;
+	d->has_read_steps = 1;
+	d->has_steps = g->has_no_steps;
+	if (g->has_no_steps || d->leases.len >= STEPS_RESPONSE_BYTES)
+		return 0;
+	request.u.log_read.task = g->task;
+	request.u.log_read.chunk = (struct dtss_log_chunk){ .stream = DTSS_LOG_STEPS, .len = FEW_STEPS_BYTES };
+	d->x->ask = (struct ask){ d->x, 0 };
+	return exchange_put(d->x, &d->x->ask, &request) == 0;
 }
 
 static const char *header_of(const struct dtss_task_spec *spec, const char *name)
@@ -353,6 +385,7 @@ static void lease_write(struct delivery *d, const struct grant *g)
 	view.env = spec->env;
 	view.env_count = spec->env_count;
 	view.token = g->token;
+	view.steps = d->has_steps ? &d->steps : NULL;
 	view.traceparent = header_of(spec, TRACE_HEADER);
 	d->failure = args_resolve(d, spec, &view.args.text);
 	if (!d->failure && !value_close(&view.args, d->x))
@@ -376,6 +409,8 @@ void delivery_run(struct delivery *d)
 				return;
 			d->failure = &unreadable;
 		}
+		if (!d->failure && steps_fetch(d, g))
+			return;
 		if (!d->failure)
 			lease_write(d, g);
 		if (d->failure) {

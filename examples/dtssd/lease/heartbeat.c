@@ -2,7 +2,6 @@
 /* When a proxy sends a heartbeat, and what the heartbeat contains. */
 #include "dtssd/lease/proxy_internal.h"
 
-#include <stdlib.h>
 #include <string.h>
 #include "common/packed.h"
 
@@ -51,7 +50,7 @@ struct load proxy_load(struct proxy *p, struct dtss_sched *sched)
 	for (struct lease **link = &p->leases, *l; (l = *link);) {
 		if (!dtss_sched_fence_live(sched, l->held.task, l->held.fence)) {
 			*link = l->next;
-			free(l);
+			lease_free(l);
 			continue;
 		}
 		known++;

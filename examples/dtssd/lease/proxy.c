@@ -6,8 +6,10 @@
 #include <string.h>
 #include "common/packed.h"
 #include "dtssd/base/proxy_worker.h"
+#include "dtssd/lease/journal.h"
 
-#define START_NS (20 * NS_PER_MS) /* A shorter job needs no commit for its start, which its end implies. */
+#define STEPS_TAG DTSS_TAG_RELEASE "10" /* Only such a worker gets a job again after it has waited. */
+#define START_NS (20 * NS_PER_MS)       /* A shorter job needs no commit for its start, which its end implies. */
 
 uint64_t leases_period_ms(const struct server *s)
 {
@@ -66,7 +68,7 @@ void proxy_free(struct proxy *p)
 	*proxy_link(p->all, p->name) = p->next;
 	for (struct lease *next; p->leases; p->leases = next) {
 		next = p->leases->next;
-		free(p->leases);
+		lease_free(p->leases);
 	}
 	text_fini(&p->tags);
 	text_fini(&p->handlers);
@@ -147,6 +149,12 @@ struct lease *lease_add(struct proxy *p, struct dtss_held held, uint64_t timeout
 		lease_start(l, s->now.mono_ns);
 	proxy_touch(p);
 	return p->leases = l;
+}
+
+void lease_free(struct lease *l)
+{
+	journal_release(l->journal);
+	free(l);
 }
 
 int lease_is_held(const struct lease *l, uint64_t now_ns)
@@ -236,6 +244,36 @@ void proxy_extend(struct proxy *p, uint64_t fence)
 
 	l->is_renewed = l->is_claimed = 1;
 	proxy_start(p, fence);
+}
+
+static int proxy_has_tag(const struct proxy *p, const char *tag)
+{
+	for (size_t at = 0; at < p->tags.len; at += strlen(p->tags.bytes + at) + 1)
+		if (strcmp(p->tags.bytes + at, tag) == 0)
+			return 1;
+	return 0;
+}
+
+int proxy_open_journal(struct proxy *p, uint64_t fence, struct journal **ret_journal)
+{
+	struct lease *l = lease_find(p, fence);
+
+	if (!l->journal && !proxy_has_tag(p, STEPS_TAG))
+		return DTSS_E_UNSUPPORTED;
+	if (l->is_ending)
+		return DTSS_E_FENCED;
+	if (!l->journal && !(l->journal = journal_create(&p->all->server->journals_bytes, l->has_no_steps)))
+		return DTSS_E_NOMEM;
+	proxy_heard(p);
+	if (l->return_ns)
+		proxy_start(p, fence);
+	*ret_journal = l->journal;
+	return 0;
+}
+
+int proxy_has_unsettled_steps(const struct proxy *p, uint64_t fence)
+{
+	return journal_is_unsettled(lease_find(p, fence)->journal);
 }
 
 uint64_t leases_extended_ms(const struct server *s, const char *worker, uint64_t fence)

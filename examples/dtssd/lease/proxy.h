@@ -21,6 +21,7 @@
 #define LEASES_MAX 1000       /* of one call, and of one worker */
 #define LEASE_CALLS_MAX 10000 /* that wait at a time */
 
+struct journal;
 struct proxy;
 
 /* An assignment that has not reached its client yet. */
@@ -29,6 +30,7 @@ struct grant {
 	dtss_task_id task;
 	uint64_t fence;
 	uint32_t attempt, is_prefetched;
+	int has_no_steps;
 	struct dtss_task_spec *spec;
 	char token[];
 };
@@ -56,7 +58,7 @@ struct demand {
 	uint64_t closed_seq; /* It takes only the assignments up to this event; 0: it is open. */
 };
 
-/* The end of an attempt on its way to the engine. Its owner sets the first six members. */
+/* The end of an attempt on its way to the engine. Its owner sets the first seven members. */
 struct report {
 	void (*done)(struct report *report, int result); /* 0: it is durable. DTSS_E_FENCED, or a temporary error. */
 	dtss_task_id task;
@@ -64,6 +66,7 @@ struct report {
 	uint32_t attempt;
 	int is_storing;       /* Its result is being written; call proxy_touch() after clearing this. */
 	uint64_t duration_ms; /* as the client has measured it, or 0 */
+	char unreplayed_step[DTSS_OUTCOME_ARGUMENT_LEN_MAX + 1]; /* for the warning of a success, or "" */
 	struct dtss_typed_outcome outcome;
 	char message[DTSS_DETAIL_LEN_MAX + 1], packed[DTSS_DETAIL_LEN_MAX + 1];
 	struct report *next;
@@ -105,6 +108,13 @@ void proxy_heard(struct proxy *proxy);
 void proxy_extend(struct proxy *proxy, uint64_t fence);
 /* Notes that the client has started this live attempt. That changes nothing unless it was prefetched. */
 void proxy_start(struct proxy *proxy, uint64_t fence);
+/*
+ * Notes that the client uses the steps of this live attempt, and returns its journal, which the lease owns. DTSS_E_UNSUPPORTED: the
+ * worker has stated an older release. DTSS_E_FENCED: the attempt's outcome is on its way. DTSS_E_NOMEM.
+ */
+int proxy_open_journal(struct proxy *proxy, uint64_t fence, struct journal **ret_journal);
+/* Returns 1 if an append to the steps of this live attempt has not been acknowledged. */
+int proxy_has_unsettled_steps(const struct proxy *proxy, uint64_t fence);
 /* Returns how long from now the engine is sure to wait for that worker's attempt under a durable extended lease, or 0. */
 uint64_t leases_extended_ms(const struct server *s, const char *worker, uint64_t fence);
 /* Classifies the facts, which must be valid, and sends the report. */

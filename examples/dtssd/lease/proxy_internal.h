@@ -21,6 +21,8 @@ struct lease {
 	uint64_t promised_ns;              /* The engine has confirmed that it waits until then. */
 	int is_claimed;                    /* This leader has assigned it, or has heard from its client. */
 	int is_renewed, is_ending;
+	int has_no_steps;        /* The assignment has said so. */
+	struct journal *journal; /* NULL until the client uses steps */
 };
 
 struct proxy {
@@ -91,6 +93,8 @@ void proxy_free(struct proxy *p);
 struct lease *lease_find(const struct proxy *p, uint64_t fence);
 /* Adds a lease, which the proxy owns, and starts it unless it is prefetched. Returns NULL if there is no memory. */
 struct lease *lease_add(struct proxy *p, struct dtss_held held, uint64_t timeout_ms);
+/* Frees a lease that is no longer in its proxy's list. */
+void lease_free(struct lease *l);
 /* Returns 1 if the client may still hold the attempt without having started it. */
 int lease_is_held(const struct lease *l, uint64_t now_ns);
 /* Returns a time shortly before a lease of this length ends, or DTSS_NEVER if no heartbeat has listed it. */

@@ -29,6 +29,9 @@ void proxy_report(struct proxy *p, struct report *r, const struct dtss_attempt_f
 	r->outcome.size = sizeof r->outcome;
 	(void)dtss_attempt_classify(facts, &r->outcome);
 	r->outcome.has_duration = (r->outcome.duration_ms = r->duration_ms) != 0;
+	if (r->unreplayed_step[0])
+		r->outcome.warnings[r->outcome.warning_count++] =
+			(struct dtss_outcome_warning){ DTSS_WARNING_UNREPLAYED_STEPS, r->unreplayed_step };
 	if (r->outcome.message)
 		r->outcome.message = utf8_cut(r->message, sizeof r->message, r->outcome.message);
 	report_send(p, r);

@@ -646,12 +646,49 @@ static void call_prefetching(struct described *d, struct http_reply *reply, cons
 	http_post(reply, run, TASKS "/cancel?queue=l", "");
 }
 
+/* The second lease includes the records of the first, and then gets more than one page of them. */
+static void call_lease_steps(struct described *d, struct http_reply *reply, const struct dtssd_run *run)
+{
+	static const char asking[] = "{\"worker\":\"l\",\"handlers\":[\"h\"],\"queues\":[\"l\"],\"release\":10,"
+				     "\"steps\":true,\"wait_ms\":9000}";
+	static const char *const calls[][3] = {
+		{ "POST", "steps",
+		  "{\"steps\":[{\"name\":\"a\",\"value\":1},{\"name\":\"b\",\"value_base64\":\"/w==\"},"
+		  "{\"name\":\"c\",\"kind\":\"error\",\"error\":\"e\",\"error_type\":\"E\"},"
+		  "{\"name\":\"d\",\"kind\":\"send\",\"message_name\":\"m\",\"jobs\":[1]}]}" },
+		{ "POST", "wait", "{\"step\":\"e\",\"message_name\":\"m\",\"jobs\":[],\"timeout_ms\":0}" },
+		{ "POST", "wait", "{\"step\":\"f\",\"timeout_ms\":1}" },
+		{ "GET", "steps?from=0", NULL },
+		{ "POST", "suspend", "{\"report_retry\":true}" },
+	};
+	static char large[DTSS_LOG_CHUNK_MAX + 64];
+	char path[256];
+
+	http_post(reply, run, TASKS, JOB "}");
+	described_call(d, reply, run, "POST", LEASES, asking);
+	for (size_t i = 0, len = (size_t)snprintf(path, sizeof path, LEASES "/%s/", http_text(reply, "leases.0.lease"));
+	     i < sizeof calls / sizeof calls[0]; i++) {
+		snprintf(path + len, sizeof path - len, "%s", calls[i][1]);
+		described_call(d, reply, run, calls[i][0], path, calls[i][2]);
+		ck_assert_msg(reply->status == 200, "%s: %s", path, reply->body);
+	}
+	described_call(d, reply, run, "POST", LEASES, asking);
+	snprintf(path, sizeof path, LEASES "/%s/steps", http_text(reply, "leases.0.lease"));
+	http_post(reply, run, TASKS "/cancel?queue=l", "");
+	snprintf(large, sizeof large, "{\"steps\":[{\"name\":\"g\",\"value\":\"%0*d\"}]}", DTSS_LOG_CHUNK_MAX, 0);
+	described_call(d, reply, run, "POST", path, large);
+	described_call(d, reply, run, "GET", path, NULL);
+	memcpy(strrchr(path, '/'), "/fail", sizeof "/fail");
+	http_post(reply, run, path, "");
+}
+
 /* Each step submits a job, which depends on the previous one if that has a result, and then takes it and ends it. */
 static void call_lease_routes(struct described *d, struct http_reply *reply, const struct dtssd_run *run)
 {
 	static const char *const calls[][3] = {
 		{ ",\"args_base64\":\"/w==\"", "complete", "{\"result_base64\":\"/w==\",\"duration_ms\":1}" },
-		{ ",\"timeout_ms\":600000,\"env\":{\"A\":\"b\"}", "complete", "{\"result\":1}" },
+		{ ",\"timeout_ms\":600000,\"env\":{\"A\":\"b\"}", "complete",
+		  "{\"result\":1,\"unreplayed_step\":\"s\"}" },
 		{ ",\"headers\":{\"traceparent\":\"t\"}", "release", "{\"delay_ms\":600000,\"report_retry\":true}" },
 		{ ",\"array\":\"0\"", "fail",
 		  "{\"error\":\"e\",\"retry\":true,\"retry_after_ms\":600000,\"report_retry\":true}" },
@@ -667,7 +704,7 @@ static void call_lease_routes(struct described *d, struct http_reply *reply, con
 			d, reply, run, "POST", LEASES,
 			"{\"worker\":\"l\",\"handlers\":[\"h\"],\"queues\":[\"l\"],\"tags\":[],\"max\":1," PROCESS
 			"\"wait_ms\":9000,\"extended_leases\":true,\"release\":10,"
-			"\"complete\":[{\"lease\":\"a\",\"result\":1},{\"lease\":\"b\",\"result_base64\":\"\"}]}");
+			"\"complete\":[{\"lease\":\"a\",\"result\":1},{\"lease\":\"b\",\"result_base64\":\"\",\"unreplayed_step\":\"s\"}]}");
 		snprintf(text, sizeof text, LEASES "/%s/%s", http_text(reply, "leases.0.lease"), calls[i][1]);
 		if (strcmp(calls[i][1], "extend") == 0)
 			http_post(reply, run, TASKS "/cancel?queue=l", "");
@@ -676,6 +713,7 @@ static void call_lease_routes(struct described *d, struct http_reply *reply, con
 	}
 	call_change_routes(d, reply, run);
 	http_post(reply, run, TASKS "/cancel?queue=l", "");
+	call_lease_steps(d, reply, run);
 	call_prefetching(d, reply, run);
 }
 
