@@ -1,12 +1,17 @@
 // SPDX-License-Identifier: MIT
 // One leased job: its handler, the extensions of its lease, and its progress.
+import { setTimeout as delay } from "node:timers/promises";
 import { inspect } from "node:util";
 import type { Hooks, JobStart } from "./hooks.js";
-import { Fatal, type Job, type Progress, RetryAfter, Snooze, Stopped } from "./job.js";
+import { Fatal, type Job, type Progress, RetryAfter, Snooze, StepFailed, type StepOptions, Stopped, Suspended } from "./job.js";
+import type { StepPage } from "./journal.js";
 import { type Dependency, checkInputs, decodeDependency, encodeResult, messageOf } from "./results.js";
-import { currentLease, leaseOfJob } from "./submitter.js";
+import { Run } from "./run.js";
+import { type Scope, currentScope, scopeOfJob, scopeWithin } from "./scope.js";
+import { step } from "./steps.js";
 import { type Call, DtssError, detailsOf } from "./transport.js";
 import { decode } from "./values.js";
+import { receive, sleep } from "./waits.js";
 
 /** A cancellation arrives with an extension, so this bounds its delay. */
 const EXTEND_MS_MAX = 5_000;
@@ -18,10 +23,20 @@ const PROGRESS_MS = 400;
 const STOP_MS = 1_000;
 /** Any other handler may take this long to stop before it is reported. */
 const SLOW_STOP_MS = 30_000;
+/** A run with a replay or a pending wait gives other promises this long; see RunHost.graceMs. */
+const FOREIGN_AWAIT_MS = 1_000;
+/** A timer of Node.js cannot wait longer. */
+const TIMER_MS_MAX = 2 ** 31 - 1;
 const ERROR_BYTES_MAX = 65_536;
 const MESSAGE_BYTES_MAX = 255;
 
 export type AnyHandler = (args: unknown, job: Job) => unknown;
+
+/** A handler with its options. */
+export interface Declaration {
+  handler: AnyHandler;
+  durable?: boolean;
+}
 
 export interface Lease extends Pick<Job, "id" | "attempt" | "fence" | "token" | "queue" | "traceparent"> {
   lease: string;
@@ -32,11 +47,13 @@ export interface Lease extends Pick<Job, "id" | "attempt" | "fence" | "token" | 
   timeout_ms?: number;
   prefetched?: boolean;
   dependencies: Dependency[];
+  /** The job's step records, if they are few. */
+  steps?: StepPage["steps"];
 }
 
 /** The request that ends a lease. */
 export interface Outcome {
-  verb: "complete" | "fail" | "release";
+  verb: "complete" | "fail" | "release" | "suspend";
   body: object;
 }
 
@@ -45,7 +62,10 @@ export interface Host {
   readonly hooks: Hooks;
   /** The members of a request that describe the worker's process. */
   readonly description: object;
-  post<T>(path: string, body: object, call?: Call): Promise<T>;
+  /** The test mode replaces the scheduler and the delays. */
+  readonly test?: { transport: Scope["transport"]; graceMs: number };
+  /** Without a body, the method is GET. */
+  post<T>(path: string, body: object | string | undefined, call?: Call): Promise<T>;
   warn(message: string, cause?: unknown): void;
   /** Make a shutdown wait for this call of a hook. */
   trackHook(call: Promise<unknown>): void;
@@ -63,9 +83,22 @@ export const isStop = (reason?: string): reason is "cancel" | "timeout" => reaso
 
 const wholeMs = (ms: number) => Math.max(0, Math.ceil(ms));
 
+/** A step's error that escapes the handler keeps its meaning for the retries. */
+function decisiveError(error: unknown): unknown {
+  if (!(error instanceof StepFailed)) return error;
+  return error.cause === undefined && error.errorType === "Fatal" ? new Fatal() : decisiveError(error.cause);
+}
+
+/** The promise of a wait may reject before the handler awaits it, which must not end the process. */
+function mayBeAwaitedLater<T>(promise: Promise<T>): Promise<T> {
+  promise.catch(() => undefined);
+  return promise;
+}
+
 function failure(error: unknown): Outcome {
   const text = Buffer.from(inspect(error).replaceAll("\0", "\\0")).toString("utf8", 0, ERROR_BYTES_MAX);
-  const next = error instanceof RetryAfter ? { retry_after_ms: wholeMs(error.ms) } : { retry: !(error instanceof Fatal) };
+  const cause = decisiveError(error);
+  const next = cause instanceof RetryAfter ? { retry_after_ms: wholeMs(cause.ms) } : { retry: !(cause instanceof Fatal) };
   return { verb: "fail", body: { error: text, ...next } };
 }
 
@@ -83,6 +116,8 @@ export class Attempt {
   private readonly controller = new AbortController();
   private readonly job: Job;
   private readonly args: unknown;
+  private readonly scope: Scope;
+  private steps?: Run;
   private stopReason?: Stopped["reason"];
   /** A handler that has never read its signal cannot have returned early. */
   private hasReadSignal = false;
@@ -90,6 +125,7 @@ export class Attempt {
   private hasReportedProgressError = false;
   private state: "leased" | "extending" | "ended" = "leased";
   private isSettled = false;
+  private handlerEnd?: "returned" | "thrown";
   /** A job that has blocked the event loop may have caused its own loss, and would do so again. */
   private mayExcuseLoss = true;
   private abandon?: () => void;
@@ -105,7 +141,7 @@ export class Attempt {
   private warnAt = Infinity;
   private abandonAt = Infinity;
 
-  constructor(private readonly lease: Lease, private readonly host: Host) {
+  constructor(private readonly lease: Lease, private readonly declaration: Declaration, private readonly host: Host) {
     const { id, attempt, fence, token, queue, traceparent } = lease;
     const dependencies = lease.dependencies.map(decodeDependency);
     this.args = decode(lease.args, lease.args_base64);
@@ -114,19 +150,32 @@ export class Attempt {
       this.hasReadSignal = true;
       return this.controller.signal;
     };
-    this.job = { id, attempt, fence, queue, traceparent, dependencies, get signal() { return readSignal(); } };
-    Object.defineProperty(this.job, leaseOfJob, { value: lease.lease });
+    const scope = (this.scope = {
+      lease: lease.lease,
+      isDurable: Boolean(declaration.durable),
+      run: () => (this.steps ??= this.createRun()),
+      isOver: () => this.isOver(),
+      transport: host.test?.transport,
+    });
+    this.job = {
+      id, attempt, fence, queue, traceparent, dependencies,
+      get signal() { return readSignal(); },
+      step: (name: string, body: () => unknown, options?: StepOptions) => step(scopeWithin(scope), name, body, options) as never,
+      sleep: (duration, options) => mayBeAwaitedLater(sleep(scopeWithin(scope), duration, options)),
+      receive: (name, options) => mayBeAwaitedLater(receive(scopeWithin(scope), name, options)) as never,
+    };
+    Object.defineProperty(this.job, scopeOfJob, { value: scope });
     if (token) Object.defineProperty(this.job, "token", { value: token }); // Logging a job must not reveal its token.
     this.expiresInMs = lease.expires_in_ms;
     this.timeoutAt = this.extendedAt + (lease.timeout_ms || Infinity);
   }
 
   /** Run the handler. Returns undefined if the scheduler has ended the attempt and the handler does not return. */
-  async run(handler: AnyHandler): Promise<Outcome | undefined> {
+  async run(): Promise<Outcome | undefined> {
     this.notify("onStart", (event) => this.host.hooks.onStart?.(event));
     const outcome = await new Promise<Outcome | undefined>((resolve) => {
       this.abandon = () => resolve(undefined);
-      void this.call(handler).then(resolve);
+      void this.call().then(resolve);
     });
     if (!outcome) this.noteFailure(this.controller.signal.reason);
     this.isSettled = true;
@@ -134,16 +183,56 @@ export class Attempt {
     return outcome;
   }
 
-  private async call(handler: AnyHandler): Promise<Outcome> {
+  private async call(): Promise<Outcome> {
     try {
       if (this.stopReason) throw new Stopped(this.stopReason); // It was stopped while it waited for its turn.
       checkInputs(this.args, this.lease.dependencies);
-      this.result = await currentLease.run(this.lease.lease, handler, this.args, this.job);
+      const { scope } = this, returned = currentScope.run(scope, this.declaration.handler, this.args, this.job);
+      this.result = await (scope.isDurable ? Promise.race([returned, scope.run().suspension]) : returned);
+      this.handlerEnd = "returned";
+      if (this.steps) await this.steps.succeed();
       return this.stopReason && this.hasReadSignal ? this.interruption() : this.completion();
-    } catch (error) {
+    } catch (thrown) {
+      this.handlerEnd ??= "thrown";
+      const error = this.steps ? await this.steps.fail(thrown) : thrown;
+      if (error instanceof Suspended) return { verb: "suspend", body: {} };
       this.noteFailure(error);
       if (error instanceof Snooze) return { verb: "release", body: { delay_ms: wholeMs(error.ms) } };
       return this.stopReason === "shutdown" ? { verb: "release", body: {} } : failure(error);
+    }
+  }
+
+  /** A durable handler that has thrown or was suspended runs again, and so do its other branches. Hooks are not among them. */
+  private isOver(): boolean {
+    if (this.handlerEnd !== "thrown") return this.handlerEnd === "returned";
+    return !this.scope.isDurable || currentScope.getStore()?.run !== this.scope.run;
+  }
+
+  private createRun(): Run {
+    const { host, lease, controller } = this;
+    const pause = (ms: number) => delay(Math.min(ms, TIMER_MS_MAX), undefined, { signal: controller.signal, ref: false });
+    return new Run({
+      isDurable: this.scope.isDurable,
+      page: lease.steps && { steps: lease.steps },
+      graceMs: host.test?.graceMs ?? FOREIGN_AWAIT_MS,
+      request: (path, body) => this.requestSteps(path, body),
+      stopped: () => (this.stopReason ? (controller.signal.reason as Stopped) : undefined),
+      mayReturnEarly: () => this.hasReadSignal,
+      pause: (ms) => (host.test ? Promise.resolve() : pause(ms).catch(() => undefined)),
+      warn: (message) => host.warn(`job ${lease.id}: ${message}`),
+    });
+  }
+
+  /** Send a request about the job's steps. Like an extension, its response says whether the handler should stop. */
+  private async requestSteps<T>(path: string, body?: object | string): Promise<T> {
+    try {
+      const reply = await this.host.post<T & Partial<Extension>>(`/leases/${this.lease.lease}/${path}`, body);
+      if (reply.stop) this.stop(reply.reason!);
+      return reply;
+    } catch (error) {
+      const { code, reason } = error as DtssError;
+      if (code === "FENCED") this.stop(isStop(reason) ? reason : "lost");
+      throw error;
     }
   }
 
@@ -157,7 +246,8 @@ export class Attempt {
   /** A handler that returns unfinished work fails its job at once, because a retry would do the same. */
   private completion(): Outcome {
     try {
-      return { verb: "complete", body: encodeResult(this.result) };
+      const unreplayed = this.scope.isDurable && this.steps?.firstUnreplayed;
+      return { verb: "complete", body: { ...encodeResult(this.result), ...(unreplayed && { unreplayed_step: unreplayed }) } };
     } catch (error) {
       this.noteFailure(error);
       return { verb: "fail", body: { error: `the handler has returned unfinished work: ${messageOf(error)}`, retry: false } };
@@ -185,6 +275,7 @@ export class Attempt {
   finish(durationMs: number): void {
     const { failure, result, willRetry, host: { hooks } } = this;
     if (failure) this.notify("onFailure", (event) => hooks.onFailure?.({ ...event, ...failure, willRetry, durationMs }));
+    else if (this.steps?.isSuspended) this.notify("onSuspend", (event) => hooks.onSuspend?.({ ...event, durationMs }));
     else this.notify("onSuccess", (event) => hooks.onSuccess?.({ ...event, result, durationMs }));
   }
 
@@ -201,7 +292,7 @@ export class Attempt {
     this.stopReason = reason;
     const ignoresTimeout = reason === "timeout" && !this.hasReadSignal;
     if (isStop(reason)) this.warnAt = performance.now() + (ignoresTimeout ? STOP_MS : SLOW_STOP_MS);
-    currentLease.run(this.lease.lease, () => this.controller.abort(new Stopped(reason))); // The listeners belong to the handler.
+    currentScope.run(this.scope, () => this.controller.abort(new Stopped(reason))); // The listeners belong to the handler.
   }
 
   /** Do what is due. The worker calls this regularly until it has reported the outcome. */

@@ -15,6 +15,10 @@ export interface JobSuccess extends JobStart {
   readonly durationMs: number;
 }
 
+export interface JobSuspension extends JobStart {
+  readonly durationMs: number;
+}
+
 export interface JobFailure extends JobStart {
   /**
    * The value that the handler has thrown, which may be a Snooze. Otherwise it is a Stopped if the scheduler has ended the
@@ -27,14 +31,16 @@ export interface JobFailure extends JobStart {
 }
 
 /**
- * Each onStart is followed by one onSuccess or onFailure. A hook holds no slot, but a shutdown waits for its promise. Its errors
- * go to onError.
+ * Each onStart is followed by one onSuccess, onSuspend or onFailure. A hook holds no slot, but a shutdown waits for its promise.
+ * Its errors go to onError.
  */
 export interface Hooks {
   /** Called before the handler. */
   onStart?: (event: JobStart) => unknown;
   /** Called when the scheduler has recorded the success. */
   onSuccess?: (event: JobSuccess) => unknown;
+  /** Called when the scheduler has recorded that a durable job waits. */
+  onSuspend?: (event: JobSuspension) => unknown;
   /** Called when an attempt has ended in any other way, after the scheduler has responded. */
   onFailure?: (event: JobFailure) => unknown;
 }

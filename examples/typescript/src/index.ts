@@ -1,41 +1,60 @@
 // SPDX-License-Identifier: MIT
 import { randomUUID } from "node:crypto";
 import { jobPath, send } from "./api.js";
-import type { AnyHandler } from "./attempt.js";
+import type { AnyHandler, Declaration } from "./attempt.js";
 import { Batcher, mayShare } from "./batch.js";
-import { isOrdinaryObject } from "./fields.js";
-import type { Job, Progress } from "./job.js";
+import { once, results } from "./children.js";
+import { checkFields, isOrdinaryObject } from "./fields.js";
+import { type Job, JobFailed, type Progress } from "./job.js";
 import { checkLossless } from "./lossless.js";
+import { checkName, messageValue } from "./records.js";
 import { restored } from "./results.js";
-import { type LeasedJob, type Submitter, leaseOfJob, submitterOf, withFix } from "./submitter.js";
+import { type Scope, type ScopedJob, scopeOfJob, scopeWithin } from "./scope.js";
+import { type Submitter, inStep, submitterOf, withFix } from "./submitter.js";
 import { type Call, type Connection, DtssError, OUTAGE_MS, Transport, WAIT_MS } from "./transport.js";
-import { type Received, encode, parse, valueOf } from "./values.js";
+import { type Received, encode, parse, stringify, valueOf } from "./values.js";
 import { type WorkOptions, Worker } from "./worker.js";
 
-export type { Hooks, JobFailure, JobStart, JobSuccess } from "./hooks.js";
-export { Fatal, type Job, type Progress, RetryAfter, Snooze, Stopped } from "./job.js";
+export type { Hooks, JobFailure, JobStart, JobSuccess, JobSuspension } from "./hooks.js";
+export { Fatal, type Job, JobFailed, type Progress, RetryAfter, Snooze, Stopped } from "./job.js";
+export { StepFailed, type StepOptions, TimeoutError } from "./job.js";
 export type { BulkOptions, BulkResult } from "./bulk.js";
 export type { JobFilter } from "./filter.js";
 export type { ListOptions } from "./jobs.js";
 export { Manager, type WorkerInfo } from "./manager.js";
 export type { LimitInfo, LimitSettings, QueueInfo, QueueSettings } from "./queues.js";
 export type { ScheduleInfo, When } from "./schedules.js";
+export { TestScheduler } from "./testing.js";
 export { type Connection, DtssError } from "./transport.js";
 export type { Received } from "./values.js";
 export type { WorkOptions } from "./worker.js";
 
 /** The private members of Client have symbols as keys, because a subclass may use any name for its own members. */
-const batcher = Symbol("batcher"), jobToken = Symbol("jobToken"), jobLease = Symbol("jobLease"), readInfo = Symbol("readInfo");
+const batcher = Symbol("batcher"), jobToken = Symbol("jobToken"), jobScope = Symbol("jobScope"), readInfo = Symbol("readInfo");
+const readResult = Symbol("readResult"), readResults = Symbol("readResults");
+const submitOnce = Symbol("submitOnce"), sendMessage = Symbol("sendMessage");
+
+/** How long `result` waits by default. */
+const RESULT_MS = 600_000;
 
 /** The ID of a job whose result has this type. */
 export type JobId<Result = unknown> = number & { readonly resultType?: Result };
 
 /** The type of a handler's arguments. */
 export type ArgsOf<F> = F extends (args: infer Args) => unknown ? Args : never;
-type ResultOf<F> = F extends (args: never) => infer Result ? Awaited<Result> : never;
+export type ResultOf<F> = F extends (args: never) => infer Result ? Awaited<Result> : never;
 export type Handler<F> = (args: Received<ArgsOf<F>>, job: Job) => ResultOf<F> | Promise<ResultOf<F>>;
 /** A handler that is named like "postage(grams)" also takes Python's calls with that signature. */
 export type Handlers<Jobs> = { [Name in keyof Jobs & string as Name | `${Name}(${string})`]?: Handler<Jobs[Name]> };
+/** A durable handler can sleep, receive messages and wait for results without holding a slot; see dtss_durable(7). */
+export interface HandlerWithOptions<F> {
+  durable?: boolean;
+  handler: Handler<F>;
+}
+/** Like Handlers, but each may have options. */
+export type HandlersWithOptions<Jobs> = {
+  [Name in keyof Jobs & string as Name | `${Name}(${string})`]?: Handler<Jobs[Name]> | HandlerWithOptions<Jobs[Name]>;
+};
 
 /** The fields of a task, as dtss_http(7) names them. The scheduler checks them, including those that are not listed here. */
 export interface TaskOptions {
@@ -83,21 +102,31 @@ export interface JobInfo {
   [field: string]: unknown;
 }
 
-/** The job has finished, but did not succeed. */
-export class JobFailed extends Error {
-  override name = "JobFailed";
-  constructor(readonly id: number, readonly state: string, readonly reason: string, detail: string) {
-    super(`job ${id} ${state}: ${detail}`);
-  }
+/** The recipient of a message: a job's ID, the key with which it was submitted, or the ref of a transactional submit. */
+export type Recipient = number | { key: string; queue?: string } | { ref: string };
+
+export interface SendOptions extends Wait {
+  /** A repeated send with this key adds nothing. A job remembers its last 1,000 keys. */
+  key?: string;
+  /** As in SubmitOptions. */
+  detach?: boolean;
+}
+
+export interface Mailbox {
+  /**
+   * Add a message of at most 64 KiB, and return the job's ID. The job reads it with `job.receive(name)`. Throws a DtssError with
+   * the reason task_finished if the job has finished. During an outage, repeat the request like Client.submit.
+   */
+  send(name: string, value?: unknown, options?: SendOptions): Promise<number>;
 }
 
 /** Jobs maps each handler's name to its type, as in `interface Jobs { email(args: { to: string }): string }`. */
 export class Client<Jobs = Record<string, (args: unknown) => unknown>> {
   private readonly transport: Transport;
   private readonly [batcher]: Batcher;
-  /** The token and the lease of a job, in a client that forJob has returned. */
+  /** The token and the scope of a job, in a client that forJob has returned. */
   private [jobToken]?: string;
-  private [jobLease]?: string;
+  private [jobScope]?: Scope;
 
   constructor(connection: Connection = {}) {
     this.transport = new Transport(connection);
@@ -112,7 +141,7 @@ export class Client<Jobs = Record<string, (args: unknown) => unknown>> {
   forJob(job: Job): Client<Jobs> {
     const client = Object.create(this) as Client<Jobs>;
     client[jobToken] = job.token;
-    client[jobLease] = (job as LeasedJob)[leaseOfJob];
+    client[jobScope] = (job as ScopedJob)[scopeOfJob];
     return client;
   }
 
@@ -124,9 +153,10 @@ export class Client<Jobs = Record<string, (args: unknown) => unknown>> {
     handler: Name, args: ArgsOf<Jobs[Name]>, options?: SubmitOptions, wait?: Wait,
   ): Promise<JobId<Received<ResultOf<Jobs[Name]>>>> {
     checkLossless("options", options);
-    const { detach, ...fields } = options ?? {}, submitter = submitterOf(detach, this[jobLease]);
+    const { detach, ...fields } = options ?? {}, scope = scopeWithin(this[jobScope]), submitter = submitterOf(detach, scope);
     const task = { ...fields, handler, ...encode("args", args) };
-    if (!wait && mayShare(fields)) return this[batcher].submit(task, submitter, this[jobToken]);
+    if (isReplayed(scope) && scope.isDurable) return (await this[submitOnce](scope, [task], submitter, wait))[0];
+    if (!wait && mayShare(fields) && !scope?.transport) return this[batcher].submit(task, submitter, this[jobToken]);
     return (await this.store<{ id: number }>("/tasks", task, wait, submitter)).id;
   }
 
@@ -134,7 +164,8 @@ export class Client<Jobs = Record<string, (args: unknown) => unknown>> {
   async submitMany<Name extends keyof Jobs & string>(
     handler: Name, list: ArgsOf<Jobs[Name]>[], options?: BatchOptions, wait?: Wait,
   ): Promise<JobId<Received<ResultOf<Jobs[Name]>>>[]> {
-    const { perJob, detach, ...shared } = options ?? {}, submitter = submitterOf(detach, this[jobLease]);
+    const { perJob, detach, ...shared } = options ?? {};
+    const scope = scopeWithin(this[jobScope]), submitter = submitterOf(detach, scope);
     if (perJob !== undefined && !(Array.isArray(perJob) && perJob.length === list.length))
       throw new TypeError(`perJob: expected an array with one entry for each of the ${list.length} jobs`);
     checkLossless("options", shared);
@@ -143,7 +174,38 @@ export class Client<Jobs = Record<string, (args: unknown) => unknown>> {
       return { ...merged(shared, perJob?.[i]), handler, ...encode("args", args, `list[${i}]`) };
     });
     if (!tasks.length) return [];
-    return (await this.store<{ tasks: { id: number }[] }>("/tasks", tasks, wait, submitter)).tasks.map((task) => task.id);
+    if (isReplayed(scope) && scope.isDurable) return this[submitOnce](scope, tasks, submitter, wait);
+    return idsOf(await this.store("/tasks", tasks, wait, submitter));
+  }
+
+  private [submitOnce](scope: Scope, tasks: (TaskOptions & { handler: string })[], submitter: Submitter, wait?: Wait) {
+    const copies = parse<typeof tasks>(stringify(tasks)); // The handler may change its values before the request is sent.
+    return once(scope.run(), {
+      verb: "submit",
+      subject: tasks[0].handler,
+      identity: tasks.map(({ key, args, args_base64 }) => (key ? { key } : { args, args_base64 })),
+      hasKey: tasks.every(({ key }) => key),
+      isDetached: "dtss-detach" in submitter,
+      perform: async (step) => idsOf(await this.store("/tasks", copies, wait, inStep(submitter, step))),
+    });
+  }
+
+  /** Return a job to send messages to, as in `dtss.job(id).send("review", value)`. This makes no request. */
+  job(recipient: Recipient): Mailbox {
+    return { send: (name, value, options) => this[sendMessage](recipient, name, value, options) };
+  }
+
+  private async [sendMessage](to: Recipient, name: string, value: unknown, options: SendOptions = {}): Promise<number> {
+    checkName("the name of a message", name);
+    checkFields("options", options, ["key", "detach", "timeoutMs", "signal"]);
+    const { key, detach, ...wait } = options, scope = scopeWithin(this[jobScope]), submitter = submitterOf(detach, scope);
+    const { path, address } = addressOf(to), content = messageValue(value);
+    const post = async (headers: Submitter) =>
+      (await this.store<{ task: number }>(path, { ...address, name, ...content, key }, wait, headers)).task;
+    if (!isReplayed(scope)) return post(submitter);
+    const perform = async (step: string) => [await post(inStep(submitter, step))];
+    const effect = { subject: name, identity: [to, key ? { key } : content], hasKey: Boolean(key), isDetached: Boolean(detach) };
+    return (await once(scope.run(), { verb: "send", ...effect, perform }))[0];
   }
 
   /** Return a job's state, progress and attempts. During an outage, repeat the request like submit. */
@@ -188,20 +250,40 @@ export class Client<Jobs = Record<string, (args: unknown) => unknown>> {
 
   private [send](path: string, call: Call): Promise<Buffer> {
     this[batcher].flush();
-    return this.transport.call(path, { ...call, token: this[jobToken] });
+    return (scopeWithin(this[jobScope])?.transport ?? this.transport).call(path, { ...call, token: this[jobToken] });
   }
 
   /**
    * Wait for a job. Throws JobFailed, a TypeError if JSON would have changed the result, or after `timeoutMs` (default: 600,000)
-   * a DtssError with the code AGAIN.
+   * a DtssError with the code AGAIN. A durable job is suspended instead, by default without a timeout, and ignores `signal`.
    */
-  async result<Result>(id: JobId<Result>, { timeoutMs = 600_000, signal }: Wait = {}): Promise<Result> {
-    const deadline = performance.now() + timeoutMs;
+  async result<Result>(id: JobId<Result>, wait: Wait = {}): Promise<Result> {
+    return (await this[readResults]([id], wait))[0];
+  }
+
+  /** Like result, but for a list of jobs. A durable job resumes once, when all of them have finished. */
+  results<Result>(ids: readonly JobId<Result>[], wait: Wait = {}): Promise<Result[]> {
+    return this[readResults](ids, wait);
+  }
+
+  private async [readResults]<Result>(ids: readonly JobId<Result>[], { timeoutMs, signal }: Wait): Promise<Result[]> {
+    const scope = scopeWithin(this[jobScope]), jobs = ids.map((id) => (jobPath(id), Number(id)));
+    let values: unknown[] = [];
+    if (isReplayed(scope) && scope.isDurable && jobs.length) {
+      values = await results(scope.run(), jobs, timeoutMs, (id) => this[readResult](id, performance.now() + OUTAGE_MS));
+    } else {
+      const deadline = performance.now() + (timeoutMs ?? RESULT_MS);
+      for (const id of jobs) values.push(await this[readResult](id, deadline, signal));
+    }
+    return values.map((value, i) => restored(jobs[i], value) as Result);
+  }
+
+  private async [readResult](id: JobId, deadline: number, signal?: AbortSignal): Promise<unknown> {
     for (;;) {
       const waitMs = Math.ceil(Math.max(0, Math.min(WAIT_MS, deadline - performance.now())));
       try {
         const data = await this[send](`${jobPath(id)}/result?wait_ms=${waitMs}`, { waitMs, signal, deadline });
-        return restored(id, valueOf(data)) as Result;
+        return valueOf(data);
       } catch (error) {
         const code = error instanceof DtssError && error.code;
         if (code === "AGAIN" && performance.now() < deadline) continue;
@@ -210,16 +292,28 @@ export class Client<Jobs = Record<string, (args: unknown) => unknown>> {
         let task = await read(id);
         // NOT_FOUND means that a try has succeeded without a result, or that one was removed. Reading the latter throws.
         while (task.state !== "succeeded" && task.retried_by) task = await read(task.retried_by as JobId);
-        if (code === "NOT_FOUND" && task.state === "succeeded") return undefined as Result;
+        if (code === "NOT_FOUND" && task.state === "succeeded") return undefined;
         throw new JobFailed(id, task.state, task.reason, task.attempts?.at(-1)?.detail || task.reason_text);
       }
     }
   }
 
   /** Run jobs until `options.signal` is aborted and the shutdown is over. Throws if the scheduler rejects the worker. */
-  async work(handlers: Handlers<Jobs>, options: WorkOptions = {}): Promise<void> {
-    await new Worker(this.transport, handlers as Record<string, AnyHandler>, options).run();
+  async work(handlers: HandlersWithOptions<Jobs>, options: WorkOptions = {}): Promise<void> {
+    await new Worker(this.transport, handlers as Record<string, AnyHandler | Declaration>, options).run();
   }
+}
+
+/** Return true if code in this scope is part of a handler and outside its steps, so that a later run executes it again. */
+const isReplayed = (scope?: Scope): scope is Scope => scope !== undefined && !scope.step && !scope.isOver();
+
+const idsOf = ({ tasks }: { tasks: { id: number }[] }) => tasks.map((task) => task.id);
+
+/** Return the path of a send, and the members of its body that name the recipient. */
+function addressOf(to: Recipient): { path: string; address?: object } {
+  if (typeof to !== "object") return { path: `${jobPath(to)}/messages` };
+  checkFields("the recipient", to, "ref" in to ? ["ref"] : ["key", "queue"]);
+  return { path: "/messages", address: "ref" in to ? to : { task_key: to.key, queue: to.queue } };
 }
 
 /** Return the options of one job of a batch. Its own limits must not exempt it from the shared ones. */

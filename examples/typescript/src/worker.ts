@@ -5,7 +5,8 @@ import { setMaxListeners } from "node:events";
 import { hostname } from "node:os";
 import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
 import { types } from "node:util";
-import { type AnyHandler, Attempt, type Host, type Lease, type Outcome, isStop } from "./attempt.js";
+import { type AnyHandler, Attempt, type Declaration, type Host, type Lease, type Outcome, isStop } from "./attempt.js";
+import { checkFields } from "./fields.js";
 import type { Hooks } from "./hooks.js";
 import { RELEASE, tooOld } from "./release.js";
 import { Reserve } from "./reserve.js";
@@ -79,17 +80,21 @@ interface Page {
 /** Every request for jobs states the worker's release. An older scheduler rejects that member, so it can lease no job. */
 const isTooOld = (error: unknown) => detailsOf(error).field === "release";
 
-/** Return the handler. Throws a TypeError if calling it would not run its body. */
-function checked(signature: string, handler: AnyHandler): AnyHandler {
+/** Return the handler with its options. Throws a TypeError if calling it would not run its body. */
+export function checked(signature: string, declared: AnyHandler | Declaration): Declaration {
+  const isDeclaration = typeof declared === "object" && declared !== null && "handler" in declared;
+  const { handler, durable = false } = isDeclaration ? declared : { handler: declared };
+  if (isDeclaration) checkFields(`handler "${signature}"`, declared, ["handler", "durable"]);
+  if (typeof durable !== "boolean") throw new TypeError(`handler "${signature}": durable: expected true or false`);
   if (typeof handler !== "function") throw new TypeError(`handler "${signature}": expected a function`);
   if (types.isGeneratorFunction(handler))
     throw new TypeError(`handler "${signature}": the body of a generator function would not run; use an async function`);
-  return handler;
+  return { handler, durable };
 }
 
 export class Worker implements Host {
   readonly hooks: Hooks;
-  private readonly handlers = new Map<string, AnyHandler>();
+  private readonly handlers = new Map<string, Declaration>();
   private readonly identity: object;
   readonly description = { host: hostname() || "localhost", pid: process.pid, started_at: new Date().toISOString() };
   /** The attempts whose handlers run, or whose outcomes are being reported. */
@@ -127,7 +132,7 @@ export class Worker implements Host {
   private hasReportedOldScheduler = false;
   private refusal?: Error;
 
-  constructor(private transport: Transport, handlers: Record<string, AnyHandler>, private options: WorkOptions) {
+  constructor(private transport: Transport, handlers: Record<string, AnyHandler | Declaration>, private options: WorkOptions) {
     const { concurrency = 1, prefetch = 0, graceMs = 0, name = hostname(), queues, tags } = options;
     if (!Number.isInteger(concurrency) || concurrency < 1 || concurrency > 1000)
       throw new RangeError(`concurrency: expected an integer, 1..1000, not ${concurrency}`);
@@ -219,7 +224,7 @@ export class Worker implements Host {
     else console.error(`dtss: ${error.message}`);
   }
 
-  async post<T>(path: string, body: object, call?: Call): Promise<T> {
+  async post<T>(path: string, body: object | string | undefined, call?: Call): Promise<T> {
     const onOutage = (error: DtssError) => {
       if (performance.now() < this.outageReportedAt + OUTAGE_REPORT_MS) return;
       this.outageReportedAt = performance.now();
@@ -265,7 +270,7 @@ export class Worker implements Host {
     const prefetches = this.mayPrefetch(), knownReturns = this.reportedReturns + returned.length;
     const call: Call = waits ? { waitMs: LEASE_WAIT_MS, signal: this.waiting.signal } : { pagesMax: 0 };
     const body = {
-      ...(demand.max > 0 && { release: RELEASE, ...this.description }),
+      ...(demand.max > 0 && { release: RELEASE, steps: true, ...this.description }),
       ...this.identity,
       ...demand,
       wait_ms: call.waitMs ?? 0,
@@ -350,11 +355,11 @@ export class Worker implements Host {
   }
 
   private async attempt(lease: Lease): Promise<void> {
-    const attempt = new Attempt(lease, this);
+    const attempt = new Attempt(lease, this.handlers.get(lease.handler)!, this);
     this.free--;
     this.running.add(attempt);
     await this.awaitTurn();
-    const startedAt = performance.now(), outcome = await attempt.run(this.handlers.get(lease.handler)!);
+    const startedAt = performance.now(), outcome = await attempt.run();
     const durationMs = Math.ceil(performance.now() - startedAt);
     this.reserve.end(lease);
     if (outcome && outcome.verb !== "complete") await this.report(lease, outcome, attempt);

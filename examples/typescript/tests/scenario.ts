@@ -2,7 +2,7 @@
 // The jobs, clients and workers that the tests share.
 import { once } from "node:events";
 import { type TestContext, test } from "node:test";
-import { Client, type Handlers, type Job, type Stopped, type WorkOptions } from "../src/index.js";
+import { Client, type HandlersWithOptions, type Job, type Stopped, type WorkOptions } from "../src/index.js";
 import { scheduler } from "./scheduler.js";
 
 export interface Jobs {
@@ -19,7 +19,7 @@ export function scenario(name: string, body: (t: TestContext) => Promise<void>) 
   test(name, { timeout: 120_000 }, body);
 }
 
-export function work(t: TestContext, client: Client<Jobs>, handlers: Handlers<Jobs>, options: WorkOptions = {}) {
+export function work(t: TestContext, client: Client<Jobs>, handlers: HandlersWithOptions<Jobs>, options: WorkOptions = {}) {
   const shutdown = new AbortController(), errors: string[] = [];
   const onError = (error: Error) => errors.push(error.message);
   const done = client.work(handlers, { graceMs: 0, signal: shutdown.signal, onError, ...options });
