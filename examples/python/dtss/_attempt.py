@@ -380,7 +380,7 @@ class Attempt:
             log.info("job %d (%s) %s", self.job, self._task.name, error)
             return Outcome(exit_code=1, detail=str(error), control=c.DTSS_CONTROL_SNOOZE,
                            delay_ms=round(error.seconds * 1000),
-                           keeps_record=bool(self._replay and self._replay.has_added))
+                           keeps_record=self._task._is_durable or bool(self._replay and self._replay.has_added))
         return self._own_failure(error, original_of(error))
 
     def _own_failure(self, error: BaseException, cause: BaseException) -> Outcome:

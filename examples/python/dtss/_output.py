@@ -22,7 +22,7 @@ from ._records import Outcome, Work
 BYTES_MAX = c.DTSS_LOG_CHUNK_MAX  # of each stream of an attempt
 NOTICE = b"\n[dtss: the output exceeds 1 MiB; the rest is only in the worker's output]\n"
 SEND_S = 1.0  # how often the output of a running job is stored
-LIVE_ATTEMPTS_MAX = 100  # A snooze with stored output uses up one of a job's 1,000 attempts.
+LIVE_ATTEMPTS_MAX = 100  # compat 0.9: there, a snooze with stored output uses up one of a job's 1,000 attempts.
 
 
 class Stream:
@@ -86,7 +86,8 @@ class Output:
             stream.memory[:length] = bytes(length)
 
     def send_if_due(self) -> None:
-        if time.monotonic() >= self.due and self.work.attempt <= LIVE_ATTEMPTS_MAX:
+        may_store = self.work.history == c.DTSS_HISTORY_CONTINUED or self.work.attempt <= LIVE_ATTEMPTS_MAX
+        if time.monotonic() >= self.due and may_store:
             self.due = time.monotonic() + SEND_S
             self._send()
 
@@ -98,9 +99,9 @@ class Output:
                     stream.sent = length
 
     def finish(self, outcome: Outcome) -> Outcome:
-        """The output of a short run that snoozes is dropped, so that the run does not count as an attempt."""
+        """The output of a short run that snoozes is dropped, unless the scheduler keeps its record anyway."""
         stdout, stderr = self.streams
-        if outcome.control != c.DTSS_CONTROL_SNOOZE or stdout.sent or stderr.sent:
+        if outcome.control != c.DTSS_CONTROL_SNOOZE or outcome.keeps_record or stdout.sent or stderr.sent:
             self._send()
         if stderr.sent and stderr.memory[stderr.sent - 1] != ord("\n"):  # A traceback starts on a line of its own.
             with suppress(Refused):

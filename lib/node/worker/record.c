@@ -87,11 +87,12 @@ static int book_read_page(struct dtss_node *n, struct dtss_time now, struct node
 
 static int book_read(struct dtss_node *n, struct dtss_time now, struct node_taken *taken)
 {
-	int rc = 1;
+	int rc;
 
 	if (taken->book.is_known)
 		return 0;
 	taken->book.len = 0;
+	rc = taken->stored || dtss_node_work_history(n, taken->fence) != DTSS_HISTORY_NONE; /* 1: there may be steps. */
 	while (rc == 1)
 		rc = book_read_page(n, now, taken);
 	taken->book.is_known = rc == 0;
