@@ -20,8 +20,8 @@
 /* What the driver has found out about the jobs of a wait. It is zero for any other wait. */
 struct mail_jobs_state {
 	uint64_t have_ended; /* 1: all of them have finished. */
-	uint64_t
-		recheck_ms; /* A suspension lasts at most this long, because nothing may report their end. 0: no limit */
+	/* A suspension lasts at most this long, because nothing may report their end. 0: no limit */
+	uint64_t recheck_ms;
 };
 
 /* --- mail_wait.c --- */

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "core/deps/retry.h"
+#include "core/mail/mailbox.h"
 #include "support/engine.h"
 #include "support/rand.h"
 
@@ -122,6 +123,63 @@ static void do_report(void)
 	ck_assert(error == 0 || error == DTSS_E_FENCED);
 }
 
+/* A delayed job has no wait that is over. */
+static void check_awake(dtss_task_id id)
+{
+	const struct task *t = task_find(e.s, id.v);
+
+	if (t && t->state == DTSS_TASK_DELAYED && suspend_was_last(t) && t->tries->due_ns > e.now.mono_ns)
+		ck_assert_uint_gt(suspend_wait_ns(e.s, (struct dtss_time){ e.now.mono_ns, 0 }, t), 0);
+}
+
+static void do_send(dtss_task_id id)
+{
+	const struct dtss_send send = { sizeof send, id, .name = tags[dice(3)], .key = dice(3) ? NULL : tags[dice(3)] };
+	const int error = mail_send(e.s, e.now, &send);
+
+	ck_assert(error >= 0 || error == DTSS_E_STATE);
+	check_awake(id);
+}
+
+/* The job records its verdict, or suspends; or it does neither, as if it had crashed. */
+static void do_wait(void)
+{
+	const struct engine_agent *a = &e.agents[dice(e.agent_count)];
+	const struct dtss_held held = a->held_count ? a->held[dice(a->held_count)] : (struct dtss_held){ 0 };
+	const char *name = tags[dice(3)];
+	const struct dtss_wait wait = { sizeof wait,
+					held.task,
+					held.fence,
+					name,
+					dice(4) ? name : NULL,
+					.has_timeout = 1,
+					.timeout_ms = dice(5) * 5000 };
+	struct dtss_step_record record = { sizeof record, name, DTSS_STEP_WAIT, .message_name = wait.message_name };
+	struct dtss_wait_result result;
+	struct dtss_outcome outcome = { 0 };
+	const int error = mail_wait(e.s, e.now, &wait, &(struct mail_jobs_state){ 0 }, &result);
+
+	ck_assert(error == 0 || error == DTSS_E_FENCED);
+	if (error != 0 || dice(5) == 0)
+		return;
+	if (result.verdict != DTSS_VERDICT_SUSPEND) {
+		record.verdict = result.verdict;
+		record.message_number = result.message_number;
+		ck_assert_int_ge(mail_recorded(e.s, held.task, held.fence, &record), 0);
+		ck_assert_int_eq(value_put(e.s, e.now, "event", "", 0), 0); /* It stores that change. */
+	}
+	engine_pump(&e);
+	if (result.verdict != DTSS_VERDICT_SUSPEND || !attempt_is_wanted(e.s, held.task, held.fence))
+		return;
+	if (dice(2))
+		do_send(held.task);
+	ck_assert_int_eq(dtss_outcome_set_control(&outcome, DTSS_CONTROL_SUSPEND, 0), 0);
+	ck_assert_int_eq(engine_ended(&e, held.task, &outcome), 0);
+	check_awake(held.task);
+	if (dice(2))
+		do_send(held.task);
+}
+
 /* Sometimes others are to follow it, and the driver says later that they have. */
 static int do_retry(dtss_task_id id)
 {
@@ -154,6 +212,7 @@ static void do_operator(void)
 		error = dtss_sched_release(e.s, e.now, id);
 		if (error == DTSS_E_STATE)
 			error = dtss_sched_promote(e.s, e.now, id);
+		check_awake(id);
 		break;
 	case 3:
 		error = do_retry(id);
@@ -182,6 +241,10 @@ static void step(void)
 		do_submit();
 	else if (d < 45)
 		do_agent();
+	else if (d < 50)
+		do_wait();
+	else if (d < 52)
+		do_send(any_task());
 	else if (d < 75)
 		do_report();
 	else if (d < 83)

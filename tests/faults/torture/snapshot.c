@@ -4,6 +4,7 @@
 #include <string.h>
 #include <dtss.h>
 #include "core/deps/retry.h"
+#include "core/mail/mail.h"
 #include "support/fail_mem.h"
 #include "support/rand.h"
 
@@ -241,6 +242,30 @@ static void do_report(struct agent *a)
 	MUST(rc == 0 || rc == DTSS_E_FENCED);
 }
 
+static void do_mail(void)
+{
+	struct agent *a = &agents[dice(AGENTS)];
+	const struct dtss_held held = a->held_count ? a->held[a->held_count - 1] : (struct dtss_held){ 0 };
+	const char *name = tags[dice(3)];
+	const struct dtss_send send = { sizeof send, any_task(), .name = name, .key = dice(2) ? name : NULL };
+	const struct dtss_wait wait = { sizeof wait, held.task,        held.fence,        name,
+					name,        .has_timeout = 1, .timeout_ms = 9000 };
+	struct dtss_report r = { .size = sizeof r, .task = held.task, .fence = held.fence, .kind = DTSS_REPORT_ENDED };
+	const struct mail_jobs_state no_jobs = { 0 };
+	struct dtss_wait_result result;
+	int rc;
+
+	BOTH(rc, mail_send(s, now, &send));
+	MUST(rc >= 0 || rc == DTSS_E_STATE);
+	BOTH(rc, mail_wait(s, now, &wait, &no_jobs, &result));
+	if (rc != 0 || result.verdict != DTSS_VERDICT_SUSPEND)
+		return;
+	a->held_count--;
+	MUST(dtss_outcome_set_control(&r.outcome, DTSS_CONTROL_SUSPEND, 0) == 0);
+	BOTH(rc, dtss_sched_report(s, now, &r));
+	MUST(rc == 0);
+}
+
 static void do_operator(void)
 {
 	const char *worker = agents[dice(AGENTS)].name;
@@ -251,6 +276,8 @@ static void do_operator(void)
 	size_t tag_count = dice(2);
 	int rc;
 
+	if (dice(4) == 0)
+		do_mail();
 	switch (dice(9)) {
 	case 0:
 		BOTH(rc, dtss_sched_cancel(s, now, id, NULL));
