@@ -1,3 +1,3 @@
 # SPDX-License-Identifier: MIT
 # shellcheck shell=bash
-echo '{"handler":"publish","key":"doc-7"}' | dtss submit --file -
+dtss submit --key doc-7 --hold -- true
