@@ -69,11 +69,11 @@ def plain_json(members):
     """Drops the default values, which protobuf does not send, and turns times into milliseconds."""
     result = {}
     for name, value in members.items():
-        if name.endswith("_at") or name == "time":
+        if name.endswith("_at") or name in ("time", "since", "deadline", "sent"):
             value = calendar.timegm(time.strptime(value[:19], "%Y-%m-%dT%H:%M:%S")) * 1000 + int(value[20:23])
         elif name == "after":
             value = [str(task) for task in value]
-        elif name in ("attempts", "rules"):
+        elif name in ("attempts", "rules", "steps", "waits", "messages"):
             value = [plain_json(element) for element in value]
         elif name in ("retry", "indices"):
             value = plain_json(value)

@@ -362,10 +362,10 @@ static const char *const but[] = {
 	"AuditEntry.task",   /* these three: see story/audit */
 	"AuditGap.log",
 	"AuditGap.until",
-	"WaitVerdict.conflict", /* see story/cli_deadlock */
-	"Step.name",            /* these ten: see story/http_summary */
-	"Step.bytes",
-	"Failure.indices",
+	"WaitVerdict.conflict",       /* see story/cli_deadlock */
+	"UnreadMessage.value_base64", /* Only a link can send such a value. */
+	"AddressedMessage.ref",       /* see story/cli_send */
+	"Failure.indices",            /* these eight: see story/http_summary */
 	"GraphNode.after",
 	"GraphNode.after_when",
 	"GraphNode.after_group",
@@ -682,6 +682,50 @@ static void call_lease_steps(struct described *d, struct http_reply *reply, cons
 	http_post(reply, run, path, "");
 }
 
+/* A job records steps of several kinds, gets messages, and waits for a message and for another job. */
+static void call_message_routes(struct described *d, struct http_reply *reply, const struct dtssd_run *run)
+{
+	static const char *const calls[][3] = {
+		{ "POST", "messages", "{\"name\":\"a\",\"value\":1,\"key\":\"k\"}" },
+		{ "POST", "messages", "{\"name\":\"a\"}" },
+		{ "GET", "messages?limit=1&values=yes", NULL },
+		{ "GET", "steps?after=0&limit=3", NULL },
+		{ "GET", "steps?last=1", NULL },
+	};
+	char task[64], lease[160], path[256], body[128];
+	int awaited;
+
+	http_post(reply, run, TASKS, JOB ",\"hold\":true}");
+	awaited = (int)http_int(reply, "id");
+	http_post(reply, run, TASKS, JOB ",\"key\":\"doc\"}");
+	snprintf(task, sizeof task, TASKS "/%d", (int)http_int(reply, "id"));
+	http_post(reply, run, LEASES,
+		  "{\"worker\":\"l\",\"handlers\":[\"h\"],\"queues\":[\"l\"],\"release\":10,\"steps\":true,"
+		  "\"wait_ms\":9000}");
+	snprintf(lease, sizeof lease, LEASES "/%s", http_text(reply, "leases.0.lease"));
+	snprintf(path, sizeof path, "%s/steps", lease);
+	http_post(reply, run, path,
+		  "{\"steps\":[{\"name\":\"a\",\"value\":1},{\"name\":\"b\",\"kind\":\"error\",\"error\":\"e\","
+		  "\"error_type\":\"E\"},{\"name\":\"c\",\"kind\":\"send\",\"message_name\":\"m\",\"jobs\":[1]}]}");
+	snprintf(path, sizeof path, "%s/wait", lease);
+	http_post(reply, run, path, "{\"step\":\"d\",\"timeout_ms\":0}");
+	http_post(reply, run, path, "{\"step\":\"e\",\"message_name\":\"m\",\"timeout_ms\":600000}");
+	snprintf(body, sizeof body, "{\"step\":\"f\",\"jobs\":[%d]}", awaited);
+	http_post(reply, run, path, body);
+	described_call(d, reply, run, "POST", "/api/v2/messages",
+		       "{\"task_key\":\"doc\",\"queue\":\"l\",\"name\":\"b\",\"value\":2,\"key\":\"l\"}");
+	described_call(d, reply, run, "POST", "/api/v2/messages",
+		       "{\"task_key\":\"doc\",\"queue\":\"l\",\"name\":\"b\"}");
+	for (size_t i = 0; i < sizeof calls / sizeof calls[0]; i++) {
+		snprintf(path, sizeof path, "%s/%s", task, calls[i][1]);
+		described_call(d, reply, run, calls[i][0], path, calls[i][2]);
+		ck_assert_msg(reply->status == 200, "%s: %s", path, reply->body);
+	}
+	snprintf(path, sizeof path, "%s/suspend", lease);
+	http_post(reply, run, path, "");
+	http_post(reply, run, TASKS "/cancel?queue=l", "");
+}
+
 /* Each step submits a job, which depends on the previous one if that has a result, and then takes it and ends it. */
 static void call_lease_routes(struct described *d, struct http_reply *reply, const struct dtssd_run *run)
 {
@@ -714,6 +758,7 @@ static void call_lease_routes(struct described *d, struct http_reply *reply, con
 	call_change_routes(d, reply, run);
 	http_post(reply, run, TASKS "/cancel?queue=l", "");
 	call_lease_steps(d, reply, run);
+	call_message_routes(d, reply, run);
 	call_prefetching(d, reply, run);
 }
 
