@@ -107,10 +107,18 @@ void outbox_reply_keep(struct outbox_reply *reply, const struct dtss_answer *ans
 
 static int is_final_refusal(const struct outbox_reply *reply)
 {
-	const int code = reply->problem.code;
-
-	return code == DTSS_E_INVALID || code == DTSS_E_TOO_BIG || code == DTSS_E_NOT_FOUND || code == DTSS_E_DENIED ||
-	       code == DTSS_E_CONFLICT || (code == DTSS_E_STATE && !reply->is_about_cell);
+	switch (reply->problem.code) {
+	case DTSS_E_INVALID:
+	case DTSS_E_TOO_BIG:
+	case DTSS_E_NOT_FOUND:
+	case DTSS_E_DENIED:
+	case DTSS_E_CONFLICT:
+		return 1;
+	case DTSS_E_STATE:
+		return !reply->is_about_cell; /* A restored cell can recover. */
+	default:
+		return 0;
+	}
 }
 
 /* The recipient has an ID or a key. Returns as outbox_deliver() does, but blocks only the recipient's other address. */
@@ -124,6 +132,9 @@ static int send_message(const struct outbox_courier *courier, const struct dtss_
 		return 0;
 	if (send->task_key && lacks_job && courier->may_submit(courier->refs.ctx, queue_of(send), send->task_key))
 		return problem_set(&reply->problem, DTSS_E_AGAIN, "an earlier row that may submit the job is waiting");
+	if (rc == DTSS_E_NOT_FOUND && !reply->is_about_cell)
+		return problem_set(&reply->problem, rc,
+				   "there is no such job, or the outbox has no right to control it");
 	if (is_final_refusal(reply))
 		return rc;
 	if (rc == DTSS_E_FULL)

@@ -223,9 +223,18 @@ static int verb_wait(void)
 			 (struct mail_jobs_state){ 0 });
 }
 
-static int verb_satisfy(void)
+static int verb_begin(void)
 {
-	return mail_satisfy(e.s, e.now, job, "jobs");
+	uint64_t steps_from;
+
+	return mail_steps_begin(e.s, e.now, job, &steps_from);
+}
+
+static int verb_submit(void)
+{
+	const struct mail_submission submission = { job.v, job.v, mail_step_hash("child"), 7, &job, 1 };
+
+	return mail_submission_add(e.s, e.now, &submission);
 }
 
 static int verb_record(void)
@@ -241,7 +250,7 @@ static int verb_remove(void)
 
 START_TEST(a_lack_of_memory_changes_nothing)
 {
-	static int (*const verbs[])(void) = { verb_send, verb_wait, verb_satisfy, verb_record, verb_remove };
+	static int (*const verbs[])(void) = { verb_send, verb_wait, verb_begin, verb_submit, verb_record, verb_remove };
 	size_t failures = 0;
 
 	for (size_t i = 0; i < sizeof verbs / sizeof verbs[0]; i++) {
@@ -270,13 +279,14 @@ END_TEST
 START_TEST(the_parts_keep_their_format)
 {
 	static const char *const parts[][2] = {
-		{ "mail/1", "7ffb4f16021c00009100000001000000000000000000000000000000060000000000000001000000"
-			    "000000000100000000000000010000000000000001000000040000006a6f627300ffffffff00002a"
-			    "36fe9c971701000000000000000000000000000000005c2605000000000100000000000000005088"
-			    "b8205300000100000000000000000000000000000000000040" },
+		{ "mail/1", "1c7a2e89021c00009900000001000000000000000000000000000000010000000000000008000000"
+			    "0000000001000000000000000100000000000000010000000000000001000000040000006a6f6273"
+			    "00ffffffff00002a36fe9c971701000000000000000000000000000000005c260500000000010000"
+			    "0000000000005088b8205300000100000000000000000000000000000000000040" },
 		{ "mail/1/m/1", "00002a36fe9c9717676f0031" },
 		{ "mail/1/k/0", "0e0015744c9d20c9cfec6c6238c6ab3c" },
-		{ "mail/1/j/1", "0100000000000000" }
+		{ "mail/1/j/1", "0100000000000000" },
+		{ "mail/1/c/0", "ccb1c37ee88c84410700000000000000010000000100000000000000" }
 	};
 	char text[512] = "";
 	const void *data;
@@ -284,6 +294,7 @@ START_TEST(the_parts_keep_their_format)
 
 	ck_assert_int_eq(verb_send(), 0);
 	ck_assert_int_eq(verb_wait(), DTSS_VERDICT_SUSPEND);
+	ck_assert(verb_begin() == 1 && verb_submit() == 1);
 	engine_pump(&e);
 	ck_assert_int_eq(value_get(e.s, parts[_i][0], &data, &len), 0);
 	for (size_t i = 0; i < len; i++)
@@ -299,7 +310,8 @@ START_TEST(a_damaged_or_unknown_part_is_not_loaded)
 		int error;
 	} parts[] = { { "mail/1", DTSS_E_CORRUPT },     { "mail/1/m/1", DTSS_E_CORRUPT },
 		      { "mail/1/k/0", DTSS_E_CORRUPT }, { "mail/1/j/1", DTSS_E_CORRUPT },
-		      { "mail/1/z/1", DTSS_E_VERSION }, { "mail/01", DTSS_E_VERSION } };
+		      { "mail/1/c/0", DTSS_E_CORRUPT }, { "mail/1/z/1", DTSS_E_VERSION },
+		      { "mail/01", DTSS_E_VERSION } };
 	const struct dtss_value_record stored = { .name = parts[_i].name, .data = "thirteen byte", .len = 13 };
 
 	ck_assert_int_eq(mail_part_load(e.standby, &stored), parts[_i].error);
@@ -323,8 +335,8 @@ Suite *suite_unit_mail_send(void)
 	tcase_add_test(tcase, a_failed_job_that_has_only_slept_leaves_no_mailbox);
 	tcase_add_test(tcase, a_key_finds_an_unfinished_task_first);
 	tcase_add_test(tcase, a_lack_of_memory_changes_nothing);
-	tcase_add_loop_test(tcase, the_parts_keep_their_format, 0, 4);
-	tcase_add_loop_test(tcase, a_damaged_or_unknown_part_is_not_loaded, 0, 6);
+	tcase_add_loop_test(tcase, the_parts_keep_their_format, 0, 5);
+	tcase_add_loop_test(tcase, a_damaged_or_unknown_part_is_not_loaded, 0, 7);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }

@@ -7,7 +7,7 @@
 Suite *suite_unit_cell_child(void);
 
 #define CELLS 3
-#define HOUR_MS UINT64_C(3600000)
+#define MINUTE_MS UINT64_C(60000)
 
 static struct cell_net net;
 static struct dtss_answer answer;
@@ -223,14 +223,14 @@ START_TEST(retention_asks_the_cell_of_the_parent)
 	ck_assert_int_eq(dtss_node_retention(net.cells[1].node, &retention), 0);
 	submit(0, 1);
 	act(DTSS_REQUEST_CANCEL, children[0]);
-	net_pass(&net, 2 * HOUR_MS);
+	net_pass(&net, 5 * MINUTE_MS);
 	act(DTSS_REQUEST_GET, children[0]);
 	finish(DTSS_CONTROL_NONE);
 	net_kill(&net, 0);
-	net_pass(&net, 2 * HOUR_MS);
+	net_pass(&net, 65 * MINUTE_MS);
 	act(DTSS_REQUEST_GET, children[0]);
 	net_start(&net, 0);
-	net_pass(&net, 2 * HOUR_MS);
+	net_pass(&net, 65 * MINUTE_MS);
 	ck_assert_int_eq(net_ask_task(&net, 1, DTSS_REQUEST_GET, children[0], &answer), DTSS_E_NOT_FOUND);
 }
 END_TEST

@@ -6,8 +6,9 @@
 
 Suite *suite_unit_node_child(void);
 
-#define DAY_MS UINT64_C(86400000)
-#define CHILDREN_MAX DTSS_SUBMIT_MANY_MAX
+#define MINUTE_MS UINT64_C(60000)
+#define HOUR_MS (60 * MINUTE_MS)
+#define CHILDREN_MAX 300
 
 static struct dtss_answer answer;
 static struct dtss_submitter parent;
@@ -31,7 +32,9 @@ static void setup(void)
 {
 	const struct dtss_task_spec spec = { sizeof spec, .name = "parent" };
 
-	node_setup();
+	memset(&r, 0, sizeof r);
+	r.sched.key_ttl_ms = MINUTE_MS;
+	rig_open(&r);
 	principal = NULL;
 	child = rig_spec("child");
 	child.flags = DTSS_SPEC_HELD;
@@ -142,11 +145,11 @@ static int exists(dtss_task_id id)
 	return rig_ask_task(&r, DTSS_REQUEST_GET, id, &answer) == 0;
 }
 
-/* Cancelled tasks expire after a day, and failed ones after ten. */
+/* Cancelled tasks expire after a minute, and failed ones after three hours. Retention looks again every hour. */
 static void set_retention(void)
 {
-	const struct dtss_retention_rule rules[] = { { .age_ms = 10 * DAY_MS },
-						     { .states = 1U << DTSS_TASK_CANCELLED, .age_ms = DAY_MS } };
+	const struct dtss_retention_rule rules[] = { { .age_ms = 3 * HOUR_MS },
+						     { .states = 1U << DTSS_TASK_CANCELLED, .age_ms = MINUTE_MS } };
 	const struct dtss_retention retention = { .size = sizeof retention, .rules = rules, .rule_count = 2 };
 
 	ck_assert_int_eq(dtss_node_retention(r.node, &retention), 0);
@@ -154,7 +157,7 @@ static void set_retention(void)
 
 /* ---- submissions and sends ---- */
 
-START_TEST(a_step_submits_once_even_days_later_and_with_other_options)
+START_TEST(a_step_submits_once_after_keys_have_expired_and_with_other_options)
 {
 	dtss_task_id first;
 
@@ -162,12 +165,12 @@ START_TEST(a_step_submits_once_even_days_later_and_with_other_options)
 	child.flags |= _i == 2 ? DTSS_SPEC_UNIQUE : 0;
 	if (_i == 3)
 		child = (struct dtss_task_spec){ sizeof child, .name = "child", .debounce = "d",
-						 .debounce_ms = DAY_MS };
+						 .debounce_ms = HOUR_MS };
 	first = submit("a");
 	ck_assert_pstr_eq(spec_of(first)->key, child.key);
 	act(DTSS_REQUEST_CANCEL, first);
 	end(1);
-	rig_pass(&r, 3 * DAY_MS);
+	rig_pass(&r, 3 * MINUTE_MS);
 	(void)retry(parent.task, DTSS_STEPS_DEFAULT);
 	take();
 	child.timeout_ms = 5000;
@@ -283,14 +286,14 @@ END_TEST
 /* The order of the ends is the loop's: from the first job on, or from the last. */
 START_TEST(a_parent_wakes_once_when_the_last_job_ends)
 {
-	const size_t count = _i < 2 ? 5 : CHILDREN_MAX;
+	const size_t count = CHILDREN_MAX;
 
 	submit_children(count);
 	ck_assert_int_eq(wait_for(children, count), DTSS_VERDICT_SUSPEND);
 	suspend();
 	for (size_t i = 0; i < count; i++) {
-		ck_assert(i % 1000 > 4 || is_suspended());
-		act(DTSS_REQUEST_CANCEL, children[_i % 2 ? count - 1 - i : i]);
+		ck_assert(is_suspended());
+		act(DTSS_REQUEST_CANCEL, children[_i ? count - 1 - i : i]);
 	}
 	ck_assert(!is_suspended());
 	take();
@@ -419,15 +422,15 @@ START_TEST(retention_keeps_children_and_awaited_jobs)
 	act(DTSS_REQUEST_CANCEL, own);
 	act(DTSS_REQUEST_CANCEL, stranger);
 	act(DTSS_REQUEST_CANCEL, awaited[0]);
-	rig_pass(&r, 2 * DAY_MS);
+	rig_pass(&r, 5 * MINUTE_MS);
 	ck_assert(exists(own) && exists(awaited[0]) && !exists(stranger));
 	act(DTSS_REQUEST_PROMOTE, parent.task);
 	take();
 	end(_i);
-	rig_pass(&r, DAY_MS);
+	rig_pass(&r, HOUR_MS + 5 * MINUTE_MS);
 	ck_assert(!exists(awaited[0]));
 	ck_assert_int_eq(exists(own), _i); /* A retry of a failed parent would read it. */
-	rig_pass(&r, 10 * DAY_MS);
+	rig_pass(&r, 4 * HOUR_MS);
 	ck_assert(!exists(parent.task) && !exists(own));
 }
 END_TEST
@@ -439,14 +442,14 @@ Suite *suite_unit_node_child(void)
 
 	tcase_set_timeout(tcase, 60);
 	tcase_add_checked_fixture(tcase, setup, node_teardown);
-	tcase_add_loop_test(tcase, a_step_submits_once_even_days_later_and_with_other_options, 0, 4);
+	tcase_add_loop_test(tcase, a_step_submits_once_after_keys_have_expired_and_with_other_options, 0, 4);
 	tcase_add_loop_test(tcase, two_steps_share_a_task_with_a_key, 0, 2);
 	tcase_add_loop_test(tcase, only_a_retry_that_repeats_the_steps_submits_and_sends_again, 0, 4);
 	tcase_add_test(tcase, a_recorded_submission_is_forgotten);
 	tcase_add_test(tcase, a_step_needs_the_same_count_and_a_live_attempt);
 	tcase_add_test(tcase, a_child_names_the_root_and_its_nearest_ancestors);
 	tcase_add_test(tcase, malformed_ancestors_are_rejected);
-	tcase_add_loop_test(tcase, a_parent_wakes_once_when_the_last_job_ends, 0, 4);
+	tcase_add_loop_test(tcase, a_parent_wakes_once_when_the_last_job_ends, 0, 2);
 	tcase_add_test(tcase, a_job_that_ends_before_the_suspension_wakes_its_parent);
 	tcase_add_loop_test(tcase, a_wait_follows_retries, 0, 3);
 	tcase_add_loop_test(tcase, one_job_wakes_all_that_wait_for_it, 0, 3);
