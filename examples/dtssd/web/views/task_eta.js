@@ -4,7 +4,7 @@ import { h } from "../core/dom.js";
 import { at, clock, duration, millis } from "../core/format.js";
 import { capitalize, isFinished } from "../core/states.js";
 import { card, facts } from "../core/widgets.js";
-import { progressText } from "./task_model.js";
+import { isSuspended, progressText } from "./task_model.js";
 
 /** @typedef {import("./task_model.js").Task} Task */
 /** @typedef {{earliest: string, likely: string, latest: string}} Range */
@@ -50,12 +50,13 @@ export function estimator(page, redraw) {
       redraw();
     },
     /**
-     * The explanation at the top of the page covers a task that is stuck.
+     * The explanation at the top of the page covers a task that is stuck or suspended.
      * @param {Task} task
      */
     card: (task) =>
       eta &&
       eta.state === task.state &&
+      !isSuspended(task) &&
       !["stuck", "finished"].includes(eta.status) &&
       card(
         "Estimate",

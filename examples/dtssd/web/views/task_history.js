@@ -123,8 +123,7 @@ export function historyCards(history) {
  */
 function messageText({ name, value }, key) {
   const json = value.trim() || "null";
-  if (jsonProblem(json))
-    throw new Error(`The value is not valid JSON: ${jsonProblem(json)}. A string needs double quotes, as in "yes".`);
+  if (jsonProblem(json)) throw new Error("The value is not valid JSON. Strings and names need double quotes.");
   return `{"value":${json},${JSON.stringify({ name, key }).slice(1)}`;
 }
 

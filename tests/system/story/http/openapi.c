@@ -414,6 +414,7 @@ static const char *const but[] = {
 	"Outbox.read_only_sql",
 	"Outbox.prune_sql",
 	"Outbox.after_refs",
+	"Outbox.sends",
 	"Outbox.held_rows",
 	"OutboxList.outboxes",
 	"OutboxStatus.held_rows",
@@ -685,6 +686,8 @@ static void call_lease_steps(struct described *d, struct http_reply *reply, cons
 /* A job records steps of several kinds, gets messages, and waits for a message and for another job. */
 static void call_message_routes(struct described *d, struct http_reply *reply, const struct dtssd_run *run)
 {
+	static const char asking[] = "{\"worker\":\"l\",\"handlers\":[\"h\"],\"queues\":[\"l\"],\"release\":10,"
+				     "\"steps\":true,\"wait_ms\":9000}";
 	static const char *const calls[][3] = {
 		{ "POST", "messages", "{\"name\":\"a\",\"value\":1,\"key\":\"k\"}" },
 		{ "POST", "messages", "{\"name\":\"a\"}" },
@@ -699,9 +702,7 @@ static void call_message_routes(struct described *d, struct http_reply *reply, c
 	awaited = (int)http_int(reply, "id");
 	http_post(reply, run, TASKS, JOB ",\"key\":\"doc\"}");
 	snprintf(task, sizeof task, TASKS "/%d", (int)http_int(reply, "id"));
-	http_post(reply, run, LEASES,
-		  "{\"worker\":\"l\",\"handlers\":[\"h\"],\"queues\":[\"l\"],\"release\":10,\"steps\":true,"
-		  "\"wait_ms\":9000}");
+	http_post(reply, run, LEASES, asking);
 	snprintf(lease, sizeof lease, LEASES "/%s", http_text(reply, "leases.0.lease"));
 	snprintf(path, sizeof path, "%s/steps", lease);
 	http_post(reply, run, path,
@@ -723,6 +724,12 @@ static void call_message_routes(struct described *d, struct http_reply *reply, c
 	}
 	snprintf(path, sizeof path, "%s/suspend", lease);
 	http_post(reply, run, path, "");
+	snprintf(path, sizeof path, "%s/messages", task);
+	http_post(reply, run, path, "{\"name\":\"m\"}");
+	http_post(reply, run, LEASES, asking); /* This attempt continues the first. */
+	snprintf(path, sizeof path, LEASES "/%s/complete", http_text(reply, "leases.0.lease"));
+	http_post(reply, run, path, "");
+	described_call(d, reply, run, "GET", task, NULL);
 	http_post(reply, run, TASKS "/cancel?queue=l", "");
 }
 
