@@ -38,6 +38,7 @@ struct forecast_eta {
 	int own_only;                             /* 1: the target is running, so other tasks do not matter. */
 	int unknown_ahead;                        /* 1: a task with an unknown duration starts before the target. */
 	int unknown_blocks; /* 1: such a task holds resources of the worker that is reserved for the target. */
+	int target_awaits;  /* 1: the target is a durable job for which eta_awaits_others() holds. */
 	char text[ETA_TEXT_MAX];
 };
 
@@ -119,11 +120,20 @@ static int64_t eta_remaining(const struct forecast *f, const struct forecast_tas
 
 /* ---- reading ---- */
 
+/* A message or the end of other jobs can come at any time, so the deadline of such a wait predicts nothing. */
+static int eta_awaits_others(const struct forecast *f, const struct dtss_task_view *view)
+{
+	const uint32_t reason = view->state == DTSS_TASK_DELAYED ? mail_reason(f->node->sched, view->id) : 0;
+
+	return reason == DTSS_REASON_AWAITING_MESSAGE || reason == DTSS_REASON_AWAITING_JOBS ||
+	       (reason == DTSS_REASON_SLEEPING && view->due_ns == 0); /* It sleeps for more than a year. */
+}
+
 static int eta_is_stuck(const struct forecast *f, const struct dtss_task_view *view, const struct record_links *links)
 {
 	struct dtss_group group = { .size = sizeof group };
 
-	if (links->flow & (FLOW_SENSOR | FLOW_NEEDS_RUN | FLOW_NEEDS_ITEMS))
+	if ((links->flow & (FLOW_SENSOR | FLOW_NEEDS_RUN | FLOW_NEEDS_ITEMS)) || eta_awaits_others(f, view))
 		return 1;
 	if (view->state != DTSS_TASK_BLOCKED)
 		return view->state == DTSS_TASK_HELD;
@@ -314,7 +324,9 @@ static void eta_finish(struct forecast *f)
 	e->result.samples = count;
 	e->result.start = e->started_ns != 0 ? eta_exactly(e->started_ns) : eta_range(e->starts);
 	e->result.finish = eta_range(e->ends);
-	if (e->ends[ETA_SHORT] == 0) {
+	if (e->ends[ETA_SHORT] == 0 && e->target_awaits) {
+		eta_conclude(f, DTSS_ETA_STUCK, "it is suspended, and the end of its wait cannot be predicted");
+	} else if (e->ends[ETA_SHORT] == 0) {
 		eta_conclude(f, DTSS_ETA_STUCK,
 			     "it or a dependency waits for a release, a signal, a sensor, another run, its items, "
 			     "a paused queue or a matching worker");
@@ -408,6 +420,7 @@ int forecast_eta_target(struct forecast *f, const struct dtss_task_view *view)
 		return forecast_is_array(view->spec) ? eta_query_indices(f) : 0;
 	}
 	e->own = eta_history(f, view->spec);
+	e->target_awaits = eta_awaits_others(f, view);
 	f->target = forecast_node(f, view->id.v);
 	if (f->keep->failed)
 		return DTSS_E_NOMEM;

@@ -157,6 +157,7 @@ def test_lists_and_explanations_say_what_a_job_waits_for():
           "awaiting_jobs\twaiting for other jobs\tjobs"])
     explanations = [on_terminal(s, "why", run.id) for run in runs]
     has(explanations[1], "review", f"dtss send {receiver.id} NAME JSON")
+    same([s.call(f"/tasks/{run.id}/eta")["status"] == "stuck" for run in runs], [False, True, True])
     assert not any("promote" in text for text in explanations)
 
     follower = s.spawn("logs", "--follow", receiver.id)
