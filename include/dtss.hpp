@@ -42,6 +42,13 @@
 #include <pthread.h>
 #include <signal.h>
 #include <unistd.h>
+#if defined(__GXX_RTTI) && defined(__has_include)
+#if __has_include(<cxxabi.h>)
+#define DTSS_DEMANGLES 1
+#include <cxxabi.h>
+#include <typeinfo>
+#endif
+#endif
 #include <dtss.h>
 #ifndef DTSS_CPP_H /* The dtss.h of the amalgamation contains it. */
 #include <dtss/cpp.h>
@@ -56,6 +63,10 @@ namespace dtss
 
 class attempt;
 class node;
+namespace detail
+{
+template <class... E> struct retried;
+}
 
 /* Why something was refused. */
 struct problem {
@@ -130,9 +141,73 @@ class snooze : public std::runtime_error
 	}
 	std::chrono::milliseconds after;
 };
+
+/*
+ * Ends the run of a durable handler that has to wait; see dtss_durable(7). It is no std::exception, so that the usual catch
+ * clauses let it pass. The task is suspended even if the handler catches it.
+ */
+class suspended
+{
+};
+
+/* attempt::receive() throws this after its timeout. Its code is DTSS_E_AGAIN. */
+class timed_out : public error
+{
+      public:
+	using error::error;
+};
+
+/* The final error of a step that has retries or belongs to a durable handler. Its code is DTSS_E_FAILED. */
+class step_failed : public error
+{
+      public:
+	step_failed(const problem &why, const dtss_cpp_step &failed, std::exception_ptr cause)
+	    : error(why), step(failed.name), type(failed.error_type), message(failed.error_message),
+	      cause_(std::move(cause))
+	{
+	}
+
+	std::string step;
+	std::string type; /* the class of the step's exception; "": unknown */
+	std::string message;
+
+      private:
+	/* A handler cannot see the original exception, because a replay does not have it. */
+	template <class... E> friend struct detail::retried;
+	std::exception_ptr cause_;
+};
 #endif
 
 typedef std::map<std::string, std::string> pairs;
+
+/* How attempt::step() repeats a step that fails. */
+struct step_options {
+	std::uint32_t retries;
+	std::chrono::milliseconds backoff; /* before the first retry; it doubles up to 5 minutes */
+
+	explicit step_options(std::uint32_t further_tries = 0, std::chrono::milliseconds delay = std::chrono::seconds(1))
+	    : retries(further_tries), backoff(delay)
+	{
+	}
+};
+
+/* The task that gets a message: one with this ID, or with this idempotency key in this queue. */
+struct recipient {
+	std::uint64_t id = 0;
+	std::string key, queue; /* queue "": "default" */
+
+	recipient(std::uint64_t task_id) : id(task_id)
+	{
+	}
+	static recipient with_key(std::string task_key, std::string task_queue = std::string())
+	{
+		recipient to(0);
+
+		to.key = std::move(task_key);
+		to.queue = std::move(task_queue);
+		return to;
+	}
+};
 
 /* At most count starts in each period. */
 struct rate {
@@ -576,7 +651,7 @@ class call : public dtss_cpp_call
 	call(const call &) = delete;
 	call &operator=(const call &) = delete;
 
-	/* Each of these four borrows its function until check(). */
+	/* Each of these three borrows its function until check(). */
 	template <class F> void answers_to(F &f)
 	{
 		answers_ = std::ref(f);
@@ -596,18 +671,6 @@ class call : public dtss_cpp_call
 		values_ = std::ref(f);
 		on_value = [](void *self, const char *value, std::size_t len) {
 			of(self).guard([=] { of(self).values_(std::string(value, len)); });
-		};
-	}
-	template <class F> void step_is(F &f)
-	{
-		step_ = std::ref(f);
-		run_step = [](void *self, const char **ret_value, std::size_t *ret_len) -> int {
-			return of(self).guard([=] {
-				const std::string &value = of(self).step_();
-
-				*ret_value = value.data();
-				*ret_len = value.size();
-			});
 		};
 	}
 
@@ -633,30 +696,43 @@ class call : public dtss_cpp_call
 		return *static_cast<call *>(self);
 	}
 
-	/* Returns false if f throws. */
-	template <class F> bool guard(F f)
+	template <class F> void guard(F f)
 	{
 #ifdef DTSS_EXCEPTIONS
 		try {
 			f();
 		} catch (...) {
 			thrown_ = std::current_exception();
-			return false;
 		}
 #else
 		f();
 #endif
-		return true;
 	}
 
 	std::function<void(const dtss_answer &, dtss_node *)> answers_;
 	std::function<void(const dtss_warning &)> warnings_;
 	std::function<void(std::string)> values_;
-	std::function<const std::string &()> step_;
 	std::exception_ptr thrown_;
 };
 
 #ifdef DTSS_EXCEPTIONS
+inline bool is_unwinding()
+{
+#if defined(__cpp_lib_uncaught_exceptions) && __cplusplus >= 201703L
+	return std::uncaught_exceptions() > 0;
+#else
+	return std::uncaught_exception();
+#endif
+}
+
+/* A destructor that runs during a suspension gets a dtss::error, which it has to catch anyway. */
+[[noreturn]] inline void throw_problem(const problem &why)
+{
+	if (why.code == DTSS_E_SUSPENDED && !is_unwinding())
+		throw suspended();
+	throw error(why);
+}
+
 /* Calls f(problem &), and throws that problem if there is one. */
 template <class F> auto checked(F f) -> decltype(f(std::declval<problem &>()))
 {
@@ -664,10 +740,96 @@ template <class F> auto checked(F f) -> decltype(f(std::declval<problem &>()))
 	auto value = f(why);
 
 	if (why)
-		throw error(why);
+		throw_problem(why);
 	return value;
 }
+
+inline std::string class_of(const std::exception &e)
+{
+#ifdef DTSS_DEMANGLES
+	const std::unique_ptr<char, void (*)(void *)> name(
+		abi::__cxa_demangle(typeid(e).name(), nullptr, nullptr, nullptr), std::free);
+
+	return string_of(name.get());
+#else
+	return (void)e, std::string();
 #endif
+}
+#endif
+
+/* The type of the error of a step that has thrown dtss::fatal or called attempt::fatal(). */
+inline const char *fatal_type()
+{
+	return "dtss::fatal";
+}
+
+/* Rounds up, so that no wait ends early. A duration in the past becomes 0, and one that is too long stays too long. */
+template <class Rep, class Period> std::int64_t ms_of(std::chrono::duration<Rep, Period> time)
+{
+	const double ms = std::chrono::duration<double, std::milli>(time).count();
+	const std::int64_t whole = ms > 0 ? static_cast<std::int64_t>(std::min(ms, DTSS_WAIT_MS_MAX + 1.0)) : 0;
+
+	return static_cast<double>(whole) < ms ? whole + 1 : whole;
+}
+
+/* One call of attempt::step(). */
+struct step_call : dtss_cpp_step {
+	step_call(const attempt &a, const std::string &step_name, const step_options &o, bool is_durable)
+	    : dtss_cpp_step(), owner(&a), outer(current()), records_errors(is_durable || o.retries > 0)
+	{
+		size = sizeof(dtss_cpp_step);
+		name = step_name.c_str();
+		retries = o.retries;
+		backoff_ms = o.backoff.count() == 0 ? 1 : static_cast<std::uint64_t>(o.backoff.count());
+		ctx = this;
+		run = [](void *self, dtss_cpp_step *) { return static_cast<step_call *>(self)->try_once(); };
+	}
+
+	/* The step whose function the calling thread is running, or nullptr. */
+	static step_call *&current()
+	{
+		static thread_local step_call *running = nullptr;
+
+		return running;
+	}
+	int try_once()
+	{
+		status = 0;
+		thrown = nullptr;
+		current() = this;
+		work();
+		current() = outer;
+		value = bytes.data();
+		value_len = bytes.size();
+		return status;
+	}
+	/* Ends the current try with DTSS_E_FAILED, or with another error if that is no failure of the step. */
+	void end(int error, const std::string &type, const std::string &message)
+	{
+		status = error;
+		is_fatal = type == fatal_type();
+		(void)std::snprintf(error_type, sizeof error_type, "%s", type.c_str());
+		(void)std::snprintf(error_message, sizeof error_message, "%s", message.c_str());
+	}
+
+	const attempt *const owner;
+	step_call *const outer;
+	const bool records_errors;
+	std::function<void()> work; /* It sets bytes or calls end(), and does not throw. */
+	std::string bytes;
+	int status = 0;
+	std::exception_ptr thrown; /* by the last try */
+};
+
+/* A step that returns nothing has an empty value. */
+template <class F> std::string call_step(F &f, std::true_type)
+{
+	return f(), std::string();
+}
+template <class F> std::string call_step(F &f, std::false_type)
+{
+	return f();
+}
 
 /* The attempt whose handler the calling thread is running, or nullptr. */
 inline attempt *&current_attempt()
@@ -761,6 +923,7 @@ class state
 };
 
 struct worker;
+template <class F> struct durable_handler;
 
 } /* namespace detail */
 
@@ -849,27 +1012,76 @@ class attempt : public detail::declinable<attempt>
 		return dtss_private_cpp_stopping(own_) != 0;
 	}
 	/*
-	 * Calls f, and records the string that it returns, unless an earlier attempt has completed this step; see dtss_steps(7).
-	 * A step that f calls is stored as "name/inner". A repeated name fails the task without further attempts, unless the
-	 * earlier call has failed. DTSS_E_FENCED: stopping() is true, so f was not called.
+	 * Calls f, and records the string that it returns, if any, unless an earlier attempt has completed this step; see
+	 * dtss_steps(7). A step that f calls is stored as "name/inner". DTSS_E_FENCED: stopping() is true, so f was not called.
+	 * In a durable handler, or with retries, the final error is DTSS_E_FAILED, and later runs get it too. Otherwise the
+	 * exception of f passes through, and only then may the name be used again.
 	 */
+	template <class F> std::string step(const std::string &name, F f, const step_options &o, problem &why)
+	{
+		detail::step_call s(*this, name, o, durable_);
+
+		return run_step(s, f, why);
+	}
 	template <class F> std::string step(const std::string &name, F f, problem &why)
 	{
-		static_assert(!std::is_void<decltype(f())>::value, "a step must return a string, which may be empty");
-		std::string value;
-		auto run = [&]() -> const std::string & { return value = f(); };
-		auto recall = [&value](std::string stored) { value = std::move(stored); };
+		return step(name, std::ref(f), step_options(), why);
+	}
+	/* In a durable handler: suspends the task for this time. A name identifies the sleep if the code changes. */
+	template <class Rep, class Period>
+	void sleep(std::chrono::duration<Rep, Period> time, const std::string &name, problem &why)
+	{
+		const std::uint64_t ms = static_cast<std::uint64_t>(detail::ms_of(time));
 		detail::call c;
 
-		c.step_is(run);
-		c.values_to(recall);
-		c.check(dtss_private_cpp_step(own_, name.c_str(), &c), why);
-		return value;
+		c.check(dtss_private_cpp_sleep(own_, ms, detail::text(name), &c), why);
+	}
+	template <class Rep, class Period> void sleep(std::chrono::duration<Rep, Period> time, problem &why)
+	{
+		sleep(time, std::string(), why);
+	}
+	/* In a durable handler: returns the task's next message with this name. DTSS_E_AGAIN: the timeout has passed. */
+	template <class Rep, class Period>
+	std::string receive(const std::string &name, std::chrono::duration<Rep, Period> timeout, problem &why)
+	{
+		return receive_within(name, detail::ms_of(timeout), why);
+	}
+	std::string receive(const std::string &name, problem &why)
+	{
+		return receive_within(name, -1, why);
 	}
 #ifdef DTSS_EXCEPTIONS
-	template <class F> std::string step(const std::string &name, F f)
+	template <class F> std::string step(const std::string &name, F f, const step_options &o = step_options())
 	{
-		return detail::checked([&](problem &why) { return step(name, f, why); });
+		detail::step_call s(*this, name, o, durable_);
+
+		return detail::checked([&](problem &why) {
+			std::string value = run_step(s, f, why);
+
+			if (why.code == DTSS_E_FAILED)
+				throw step_failed(why, s, s.thrown);
+			return value;
+		});
+	}
+	template <class Rep, class Period>
+	void sleep(std::chrono::duration<Rep, Period> time, const std::string &name = std::string())
+	{
+		detail::checked([&](problem &why) { return sleep(time, name, why), 0; });
+	}
+	template <class Rep, class Period>
+	std::string receive(const std::string &name, std::chrono::duration<Rep, Period> timeout)
+	{
+		return detail::checked([&](problem &why) {
+			std::string value = receive(name, timeout, why);
+
+			if (why.code == DTSS_E_AGAIN)
+				throw timed_out(why);
+			return value;
+		});
+	}
+	std::string receive(const std::string &name)
+	{
+		return detail::checked([&](problem &why) { return receive(name, why); });
 	}
 #endif
 	/* Sets the task's result, of at most DTSS_RESULT_LEN_MAX bytes, as returning it from the handler does. */
@@ -881,10 +1093,7 @@ class attempt : public detail::declinable<attempt>
 	/* The attempt fails, as it does if the handler throws. The task is retried if it has attempts left. */
 	void fail(std::string why, int exit_code = 1)
 	{
-		failure_ = std::move(why);
-		exit_code_ = exit_code;
-		control_ = DTSS_CONTROL_NONE;
-		delay_ms_ = 0;
+		decide(std::move(why), exit_code, DTSS_CONTROL_NONE, 0);
 	}
 	/* The task fails without further attempts. */
 	void fatal(std::string why)
@@ -909,6 +1118,7 @@ class attempt : public detail::declinable<attempt>
 
       private:
 	friend struct detail::worker;
+	template <class F> friend struct detail::durable_handler;
 
 	explicit attempt(dtss_cpp_attempt *own) : own_(own)
 	{
@@ -923,10 +1133,94 @@ class attempt : public detail::declinable<attempt>
 		if (after.count() < 0 || static_cast<std::uint64_t>(after.count()) > DTSS_DURATION_MS_MAX)
 			return fail("a delay of " + std::to_string(after.count()) + " ms: expected 0 to " +
 				    std::to_string(DTSS_DURATION_MS_MAX));
-		fail(std::move(why));
-		control_ = decision;
-		delay_ms_ = static_cast<std::uint64_t>(after.count());
+		decide(std::move(why), 1, decision, static_cast<std::uint64_t>(after.count()));
 	}
+	/* In a step whose errors are recorded, a failure concerns only that step. */
+	void decide(std::string why, int exit_code, dtss_control decision, std::uint64_t delay_ms)
+	{
+		detail::step_call *s = detail::step_call::current();
+
+		if (s != nullptr && s->owner == this && s->records_errors) {
+			if (decision == DTSS_CONTROL_NONE || decision == DTSS_CONTROL_FATAL)
+				return s->end(DTSS_E_FAILED, decision == DTSS_CONTROL_FATAL ? detail::fatal_type() : "", why);
+			s->end(DTSS_E_SUSPENDED, "", why);
+		}
+		failure_ = std::move(why);
+		exit_code_ = exit_code;
+		control_ = decision;
+		delay_ms_ = delay_ms;
+	}
+
+	std::string receive_within(const std::string &name, std::int64_t timeout_ms, problem &why)
+	{
+		std::string value;
+		auto take = [&value](std::string message) { value = std::move(message); };
+		detail::call c;
+
+		c.values_to(take);
+		c.check(dtss_private_cpp_receive(own_, name.c_str(), timeout_ms, &c), why);
+		return value;
+	}
+
+	template <class F> std::string run_step(detail::step_call &s, F &f, problem &why)
+	{
+		std::string value;
+		auto take = [&value](std::string stored) { value = std::move(stored); };
+		detail::call c;
+
+		s.work = [&] { try_step(s, f); };
+		c.values_to(take);
+		c.check(dtss_private_cpp_step(own_, &s, &c), why);
+#ifdef DTSS_EXCEPTIONS
+		if (s.thrown && (!s.records_errors || s.status != DTSS_E_FAILED))
+			std::rethrow_exception(s.thrown);
+#endif
+		return value;
+	}
+
+	template <class F> void try_step(detail::step_call &s, F &f)
+	{
+#ifdef DTSS_EXCEPTIONS
+		try {
+			s.bytes = detail::call_step(f, typename std::is_void<decltype(f())>::type());
+		} catch (...) {
+			s.thrown = std::current_exception();
+			end_try(s);
+		}
+#else
+		s.bytes = detail::call_step(f, typename std::is_void<decltype(f())>::type());
+#endif
+	}
+
+#ifdef DTSS_EXCEPTIONS
+	/* Ends a try with its exception. In a durable handler, a snooze or a retry holds even if the handler catches it. */
+	void end_try(detail::step_call &s)
+	{
+		try {
+			std::rethrow_exception(s.thrown);
+		} catch (const suspended &) {
+			s.end(DTSS_E_SUSPENDED, "", dtss_strerror(DTSS_E_SUSPENDED));
+		} catch (const dtss::retry &e) {
+			s.end(DTSS_E_SUSPENDED, "", e.what());
+			if (durable_)
+				retry(e.after, e.what());
+		} catch (const dtss::snooze &e) {
+			s.end(DTSS_E_SUSPENDED, "", e.what());
+			if (durable_)
+				snooze(e.after);
+		} catch (const dtss::fatal &e) {
+			s.end(DTSS_E_FAILED, detail::fatal_type(), e.what());
+		} catch (const step_failed &e) {
+			s.end(DTSS_E_FAILED, e.type, e.what());
+		} catch (const error &e) {
+			s.end(e.code() == DTSS_E_CLOSED ? DTSS_E_CLOSED : DTSS_E_FAILED, detail::class_of(e), e.what());
+		} catch (const std::exception &e) {
+			s.end(DTSS_E_FAILED, detail::class_of(e), e.what());
+		} catch (...) {
+			s.end(DTSS_E_FAILED, "", "the step threw an exception that is not a std::exception");
+		}
+	}
+#endif
 
 	/* Calls the handler, and turns its exception into a decision. */
 	template <class F> void run(F handler)
@@ -934,6 +1228,11 @@ class attempt : public detail::declinable<attempt>
 #ifdef DTSS_EXCEPTIONS
 		try {
 			handler();
+		} catch (const suspended &) {
+			if (exit_code_ == 0) /* Unless a step has snoozed, the library replaces this outcome. */
+				fail("the handler threw dtss::suspended");
+		} catch (const step_failed &e) {
+			decide(e.what(), 1, e.type == detail::fatal_type() ? DTSS_CONTROL_FATAL : DTSS_CONTROL_NONE, 0);
 		} catch (const dtss::fatal &e) {
 			fatal(e.what());
 		} catch (const dtss::retry &e) {
@@ -971,6 +1270,7 @@ class attempt : public detail::declinable<attempt>
 	std::vector<std::string> inputs_;
 	std::string result_;
 	bool has_result_ = false;
+	bool durable_ = false;
 	std::string failure_;
 	int exit_code_ = 0;
 	dtss_control control_ = DTSS_CONTROL_NONE;
@@ -1026,7 +1326,24 @@ template <class F> void call_handler(F &f, attempt &a, std::false_type)
 	a.result(f(a));
 }
 
+template <class F> struct durable_handler {
+	F handler;
+
+	auto operator()(attempt &a) -> decltype(handler(a))
+	{
+		a.durable_ = true;
+		dtss_private_cpp_set_durable(a.own_);
+		return handler(a);
+	}
+};
+
 } /* namespace detail */
+
+/* Wraps a handler for node::work() or dtss::handlers, so that it can wait without holding a thread; see dtss_durable(7). */
+template <class F> detail::durable_handler<F> durable(F handler)
+{
+	return detail::durable_handler<F>{ std::move(handler) };
+}
 
 /* The attempt whose handler the calling thread is running, or nullptr. A logger can use it to add the task's ID. */
 inline attempt *current()
@@ -1047,6 +1364,31 @@ template <class E, class... Others> bool is_one_of(const std::exception &e)
 	return dynamic_cast<const E *>(&e) != nullptr || is_one_of<Others...>(e);
 }
 
+/* Decides whether retry_on<E...>() retries an exception. For a step, its original exception counts. */
+template <class... E> struct retried {
+	static bool includes(const std::exception &e)
+	{
+		const error *own = dynamic_cast<const error *>(&e);
+		const step_failed *step = dynamic_cast<const step_failed *>(&e);
+
+		if (is_one_of<E..., retry, snooze>(e))
+			return true;
+		if (step != nullptr && step->cause_)
+			return includes(step->cause_);
+		return own != nullptr && (own->code() == DTSS_E_CLOSED || dtss_error_is_outage(own->code()));
+	}
+	static bool includes(const std::exception_ptr &thrown)
+	{
+		try {
+			std::rethrow_exception(thrown);
+		} catch (const std::exception &e) {
+			return includes(e);
+		} catch (...) {
+			return false;
+		}
+	}
+};
+
 } /* namespace detail */
 
 /* Middleware that retries only these exception types. Any other exception fails the task without further attempts. */
@@ -1055,11 +1397,10 @@ template <class... E> middleware retry_on()
 	return [](attempt &a, const std::function<void()> &proceed) {
 		try {
 			proceed();
+		} catch (const suspended &) {
+			throw;
 		} catch (const std::exception &e) {
-			if (detail::is_one_of<E..., retry, snooze>(e) ||
-			    (detail::is_one_of<error>(e) &&
-			     (static_cast<const error &>(e).code() == DTSS_E_CLOSED ||
-			      dtss_error_is_outage(static_cast<const error &>(e).code()))))
+			if (detail::retried<E...>::includes(e))
 				throw;
 			a.fatal(e.what());
 		} catch (...) {
@@ -1133,24 +1474,77 @@ class node
 	/* Waits until the task has ended. Here and below, the ID of a task that was retried by hand stands for the newest retry. */
 	outcome wait(std::uint64_t id, problem &why)
 	{
-		return read(dtss_private_cpp_wait, id, why);
+		task_info found;
+		auto take = [&found](const dtss_answer &answer, dtss_node *from) {
+			found = detail::info_of(*answer.u.task, from, 0);
+		};
+		auto take_error = [&found](std::string text) { found.detail = std::move(text); };
+		detail::call c;
+
+		c.answers_to(take);
+		c.values_to(take_error);
+		const int recorded_state = invoke(c, why, dtss_private_cpp_wait, id);
+
+		if (recorded_state > 0) /* A durable handler learns only what its replays will learn too. */
+			found.state = static_cast<std::uint32_t>(recorded_state);
+		return std::move(static_cast<outcome &>(found));
 	}
 
 	/* Waits until the task has ended, and returns its result, or "" if it has none. DTSS_E_STATE: it did not succeed. */
 	std::string result(std::uint64_t id, problem &why)
 	{
-		std::string bytes;
-		auto take = [&bytes](std::string value) { bytes = std::move(value); };
+		std::vector<std::string> found = results(std::vector<std::uint64_t>(1, id), why);
+
+		return found.empty() ? std::string() : std::move(found.front());
+	}
+	/* The same for several tasks. It waits until all have ended, so a durable handler resumes only once. */
+	std::vector<std::string> results(const std::vector<std::uint64_t> &ids, problem &why)
+	{
+		std::vector<std::string> found;
+		auto take = [&found](std::string value) { found.push_back(std::move(value)); };
 		detail::call c;
 
 		c.values_to(take);
-		invoke(c, why, dtss_private_cpp_result, id);
-		return bytes;
+		invoke(c, why, dtss_private_cpp_results, ids.data(), ids.size());
+		return found;
+	}
+
+	/*
+	 * Sends a message to an unfinished task, and returns once it is stored; see attempt::receive(). Returns false if
+	 * the task already had a message with this key, which may be "".
+	 */
+	bool send(const recipient &to, const std::string &name, const std::string &value, const std::string &key,
+		  problem &why)
+	{
+		dtss_send message = dtss_send();
+		detail::call c;
+
+		message.size = sizeof message;
+		message.task.v = to.id;
+		message.task_key = detail::text(to.key);
+		message.queue = detail::text(to.queue);
+		message.name = name.c_str();
+		message.value = value.data();
+		message.value_len = value.size();
+		message.key = detail::text(key);
+		return invoke(c, why, dtss_private_cpp_send, &message) == 0;
+	}
+	bool send(const recipient &to, const std::string &name, const std::string &value, problem &why)
+	{
+		return send(to, name, value, std::string(), why);
 	}
 
 	task_info info(std::uint64_t id, problem &why)
 	{
-		return read(dtss_private_cpp_read, id, why);
+		task_info found;
+		auto take = [&found](const dtss_answer &answer, dtss_node *from) {
+			found = detail::info_of(*answer.u.task, from, 0);
+		};
+		detail::call c;
+
+		c.answers_to(take);
+		invoke(c, why, dtss_private_cpp_read, id);
+		return found;
 	}
 
 	/* Estimates when the task starts and finishes, like dtss eta. */
@@ -1190,7 +1584,7 @@ class node
 			do {
 				query.limit = static_cast<std::uint32_t>(
 					std::min<std::size_t>(f.limit - found.size(), DTSS_LIST_MAX));
-				send(request, take, why);
+				send_request(request, take, why);
 			} while (!why && query.after != 0 && found.size() < f.limit);
 		};
 
@@ -1396,7 +1790,7 @@ class node
 				take(answer);
 		};
 
-		send(request, pass, why);
+		send_request(request, pass, why);
 	}
 
 	/* Starts threads that call handler(dtss::attempt &) for one attempt at a time. Its return value is the task's result. */
@@ -1446,6 +1840,15 @@ class node
 	std::string result(std::uint64_t id)
 	{
 		return detail::checked([&](problem &why) { return result(id, why); });
+	}
+	std::vector<std::string> results(const std::vector<std::uint64_t> &ids)
+	{
+		return detail::checked([&](problem &why) { return results(ids, why); });
+	}
+	bool send(const recipient &to, const std::string &name, const std::string &value = std::string(),
+		  const std::string &key = std::string())
+	{
+		return detail::checked([&](problem &why) { return send(to, name, value, key, why); });
 	}
 	task_info info(std::uint64_t id)
 	{
@@ -1523,21 +1926,24 @@ class node
 	friend class events;
 	friend node open(const char *path, const options &o, problem &why);
 
-	/* Calls function(the library's node, arguments..., &c), and sets why. */
+	/* Calls function(the library's node, arguments..., &c), sets why, and returns the result. */
 	template <class F, class... Arguments>
-	void invoke(detail::call &c, problem &why, F function, Arguments... arguments)
+	int invoke(detail::call &c, problem &why, F function, Arguments... arguments)
 	{
 		if (state_ == nullptr) {
 			why = problem();
 			why.set(DTSS_E_CLOSED, "the node is not open");
-			return;
+			return why.code;
 		}
 		if (state_->settings.on_warning)
 			c.warnings_to(state_->settings.on_warning);
-		c.check(function(state_->handle, arguments..., &c), why);
+		const int rc = function(state_->handle, arguments..., &c);
+
+		c.check(rc, why);
+		return rc;
 	}
 
-	template <class F> void send(dtss_request &request, F &take, problem &why)
+	template <class F> void send_request(dtss_request &request, F &take, problem &why)
 	{
 		detail::call c;
 
@@ -1546,29 +1952,13 @@ class node
 		invoke(c, why, dtss_private_cpp_ask, &request);
 	}
 
-	/* Returns the last task that the function has read. */
-	task_info read(decltype(&dtss_private_cpp_read) function, std::uint64_t id, problem &why)
-	{
-		task_info found;
-		auto take = [&found](const dtss_answer &answer, dtss_node *from) {
-			found = detail::info_of(*answer.u.task, from, 0);
-		};
-		detail::call c;
-
-		c.answers_to(take);
-		invoke(c, why, function, id);
-		return found;
-	}
-
 	std::uint64_t submit_spec(const dtss_task_spec &spec, const std::vector<std::uint64_t> &inputs, bool detach,
 				  problem &why)
 	{
 		std::uint64_t id = 0;
-		auto take = [&id](const dtss_answer &answer, dtss_node *) { id = answer.u.submit.ids[0].v; };
 		detail::call c;
 
-		c.answers_to(take);
-		invoke(c, why, dtss_private_cpp_submit, &spec, inputs.data(), inputs.size(), detach);
+		invoke(c, why, dtss_private_cpp_submit, &spec, inputs.data(), inputs.size(), detach, &id);
 		return id;
 	}
 	std::uint64_t submit_task(const task &t, problem &why)

@@ -134,6 +134,21 @@ struct dtss_schedule_options {
 	const struct dtss_job_options *job; /* The options of each job. */
 };
 
+/* Options for dtss_job_step(). */
+struct dtss_step_options {
+	size_t size;
+	uint64_t retries;    /* The number of further tries after a failure, at most 999. */
+	uint64_t backoff_ms; /* The delay before the first retry. It doubles up to 5 minutes. The default is 1000. */
+};
+
+/* Options for dtss_app_send(). */
+struct dtss_send_options {
+	size_t size;
+	const char *key;     /* An idempotency key. The job ignores a later message with the same key. */
+	const char *job_key; /* Selects the recipient by its options.key instead of its ID. */
+	const char *queue;   /* The queue of job_key. The default is "default". */
+};
+
 /* Selects jobs for dtss_app_list(). A zero field matches every job. */
 struct dtss_job_filter {
 	size_t size;
@@ -254,6 +269,13 @@ DTSS_API const struct dtss_warning *dtss_app_warning(size_t i);
 DTSS_API int dtss_app_handle(struct dtss_app *app, const char *name, int (*handler)(struct dtss_job *job, void *ctx),
 			     void *ctx);
 
+/*
+ * Registers a handler that can wait without holding a thread; see dtss_job_sleep(3). When a call returns DTSS_E_SUSPENDED, the
+ * handler must return. It is later called again, and its steps, waits, submissions and messages then return what they did before.
+ */
+DTSS_API int dtss_app_handle_durable(struct dtss_app *app, const char *name,
+				     int (*handler)(struct dtss_job *job, void *ctx), void *ctx);
+
 /* Starts this many worker threads, which inherit the caller's signal mask. A process that only submits needs none. */
 DTSS_API int dtss_app_start(struct dtss_app *app, int threads);
 
@@ -288,9 +310,13 @@ DTSS_API void dtss_app_schedules_free(struct dtss_schedule_info *list);
 
 /*
  * Waits for a job to finish. Returns 0 if it succeeded, DTSS_E_FAILED if it finished in another state, and DTSS_E_AGAIN
- * after the timeout. In a handler, it returns DTSS_E_STATE if the wait would deadlock.
+ * after the timeout. In a handler, it returns DTSS_E_STATE if the wait would deadlock. A durable handler is suspended instead
+ * of waiting.
  */
 DTSS_API int dtss_app_wait(struct dtss_app *app, dtss_task_id id, int timeout_ms);
+
+/* Waits until all of up to 10,000 jobs have finished. Returns DTSS_E_FAILED if one of them did not succeed. */
+DTSS_API int dtss_app_wait_many(struct dtss_app *app, const dtss_task_id *ids, size_t count, int timeout_ms);
 
 /* Waits until the store has no unfinished jobs. Returns DTSS_E_AGAIN after the timeout. */
 DTSS_API int dtss_app_wait_all(struct dtss_app *app, int timeout_ms);
@@ -317,6 +343,13 @@ DTSS_API int dtss_app_why(struct dtss_app *app, dtss_task_id id, char **ret_text
 
 /* Cancels an unfinished job. If it is running, dtss_job_stopping() tells its handler. */
 DTSS_API int dtss_app_cancel(struct dtss_app *app, dtss_task_id id);
+
+/*
+ * Sends a message of at most 64 KiB to an unfinished job, and returns once it is stored; see dtss_job_receive(). Returns 0, or 1
+ * if the job already had a message with options.key.
+ */
+DTSS_API int dtss_app_send(struct dtss_app *app, dtss_task_id id, const char *name, const void *value, size_t value_len,
+			   const struct dtss_send_options *options);
 
 /* Runs a finished job again as a new job, together with the jobs that its failure skipped. ret_id may be NULL. */
 DTSS_API int dtss_app_retry(struct dtss_app *app, dtss_task_id id, dtss_task_id *ret_id);
@@ -413,8 +446,26 @@ DTSS_API int dtss_job_warn(struct dtss_job *job, uint32_t reason, const char *de
  */
 DTSS_API int dtss_job_recall(struct dtss_job *job, const char *step, void **ret_value, size_t *ret_len);
 
-/* Stores a completed step with a value of at most 4,096 bytes, so that later attempts can skip the step. */
+/* Stores a completed step with a value of at most 2 MiB, so that later attempts can skip the step. */
 DTSS_API int dtss_job_record(struct dtss_job *job, const char *step, const void *value, size_t value_len);
+
+/*
+ * Calls the function unless the step has a record, and returns the step's value as dtss_job_recall() does. The function is
+ * written like a handler, but dtss_job_set_result(), dtss_job_fail() and dtss_job_fatal() concern only the step.
+ * DTSS_E_FAILED: its last try has failed. In a durable job, or with retries, later runs get the same error.
+ */
+DTSS_API int dtss_job_step(struct dtss_job *job, const char *name, int (*function)(struct dtss_job *job, void *ctx),
+			   void *ctx, const struct dtss_step_options *options, void **ret_value, size_t *ret_len);
+
+/* In a durable handler: returns 0 once this time has passed, and until then DTSS_E_SUSPENDED. name may be NULL. */
+DTSS_API int dtss_job_sleep(struct dtss_job *job, uint64_t duration_ms, const char *name);
+
+/*
+ * In a durable handler: returns 0 and the job's next message with this name, followed by a NUL byte. Free it with free().
+ * ret_value and ret_len may be NULL. Returns DTSS_E_AGAIN after the timeout, and until then DTSS_E_SUSPENDED.
+ */
+DTSS_API int dtss_job_receive(struct dtss_job *job, const char *name, int64_t timeout_ms, void **ret_value,
+			      size_t *ret_len);
 
 /* The next four functions decide the attempt's outcome. They return nonzero: write "return dtss_job_fail(job, ...);". */
 

@@ -29,15 +29,33 @@ struct dtss_cpp_call {
 	void *ctx;
 	/* Receives a successful response, in any thread and with the node's lock. It may only read from node. */
 	void (*on_answer)(void *ctx, const struct dtss_answer *answer, struct dtss_node *node);
-	/* The next three run in the calling thread, without a lock. */
+	/* The next two run in the calling thread, without a lock. */
 	void (*on_warning)(void *ctx, const struct dtss_warning *warning);
 	void (*on_value)(void *ctx, const char *value, size_t len);
-	/* Does the work of a step. Returns 1 and a value that stays valid until the call returns, or 0 if it has failed. */
-	int (*run_step)(void *ctx, const char **ret_value, size_t *ret_len);
 	/* The library sets the rest after an error. */
 	uint64_t conflict; /* the task that has the idempotency key, or 0 */
 	uint64_t reason;   /* enum dtss_reason */
 	char message[DTSS_CPP_ERROR_MAX];
+};
+
+/* One call of a step. */
+struct dtss_cpp_step {
+	size_t size;
+	const char *name;
+	uint64_t retries;
+	uint64_t backoff_ms; /* 0: the default */
+	void *ctx;
+	/*
+	 * Tries the step in the calling thread, and sets the next five fields. Returns 0, DTSS_E_FAILED for a failure, or another
+	 * error if something else has ended the try, such as a snooze.
+	 */
+	int (*run)(void *ctx, struct dtss_cpp_step *step);
+	const char *value; /* It stays valid until the next try, or until the call returns. */
+	size_t value_len;
+	uint64_t is_fatal; /* 1: the failure permits no further try */
+	/* After DTSS_E_FAILED from the library, these two describe the final error, which an earlier run may have recorded. */
+	char error_type[DTSS_NAME_LEN_MAX + 1];
+	char error_message[DTSS_CPP_ERROR_MAX];
 };
 
 /* The node borrows the strings of options and files, and their arrays, until dtss_private_cpp_close() returns 0. */
@@ -121,8 +139,11 @@ DTSS_API int dtss_private_cpp_ask(struct dtss_cpp_node *node, const struct dtss_
 
 /* Submits a task, on behalf of the calling handler. If there are inputs, the payload must refer to exactly these sorted IDs. */
 DTSS_API int dtss_private_cpp_submit(struct dtss_cpp_node *node, const struct dtss_task_spec *spec,
-				     const uint64_t *inputs, size_t input_count, int detach,
+				     const uint64_t *inputs, size_t input_count, int detach, uint64_t *ret_id,
 				     struct dtss_cpp_call *call);
+/* Sends a message, on behalf of the calling handler. Returns 0, or 1 if its key was known. */
+DTSS_API int dtss_private_cpp_send(struct dtss_cpp_node *node, const struct dtss_send *send,
+				   struct dtss_cpp_call *call);
 /* Returns 1 and the W3C trace context that a task inherits from the calling thread, or 0. The state may be "". */
 DTSS_API int dtss_private_cpp_trace_context(const char **ret_parent, const char **ret_state);
 
@@ -131,10 +152,14 @@ DTSS_API int dtss_private_cpp_trace_context(const char **ret_parent, const char 
  * request about those tasks, and the last one counts.
  */
 DTSS_API int dtss_private_cpp_read(struct dtss_cpp_node *node, uint64_t task, struct dtss_cpp_call *call);
-/* Waits until the task has ended. DTSS_E_CLOSED: the node was stopped. DTSS_E_STATE: the wait would deadlock. */
+/*
+ * Waits until the task has ended. DTSS_E_CLOSED: the node was stopped. DTSS_E_STATE: the wait would deadlock. A durable handler
+ * gets no response: it gets the task's state as the result, and the task's error, if any, through on_value.
+ */
 DTSS_API int dtss_private_cpp_wait(struct dtss_cpp_node *node, uint64_t task, struct dtss_cpp_call *call);
-/* Waits likewise, and passes the result to on_value. DTSS_E_STATE also means that the task did not succeed. */
-DTSS_API int dtss_private_cpp_result(struct dtss_cpp_node *node, uint64_t task, struct dtss_cpp_call *call);
+/* Waits likewise for all tasks, and passes their results to on_value. DTSS_E_STATE also means that one did not succeed. */
+DTSS_API int dtss_private_cpp_results(struct dtss_cpp_node *node, const uint64_t *tasks, size_t count,
+				      struct dtss_cpp_call *call);
 DTSS_API int dtss_private_cpp_cancel(struct dtss_cpp_node *node, uint64_t task, struct dtss_cpp_call *call);
 DTSS_API int dtss_private_cpp_retry(struct dtss_cpp_node *node, uint64_t task, struct dtss_cpp_call *call);
 
@@ -160,10 +185,19 @@ DTSS_API int dtss_private_cpp_warn(struct dtss_cpp_attempt *attempt, uint32_t re
 /* Passes the result of each dependency to on_value, in the order of the specification. */
 DTSS_API int dtss_private_cpp_dependency_results(struct dtss_cpp_attempt *attempt, struct dtss_cpp_call *call);
 /*
- * Passes the value of a completed step to on_value, or else calls run_step and records its value. If run_step fails, the result
- * is DTSS_E_FAILED, and the name may be used again. The name is relative to the step that the calling thread is running.
+ * Runs a step unless it has a record, and passes its value to on_value. DTSS_E_FAILED: the step has failed. The name is relative
+ * to the step that the calling thread is running.
  */
-DTSS_API int dtss_private_cpp_step(struct dtss_cpp_attempt *attempt, const char *name, struct dtss_cpp_call *call);
+DTSS_API int dtss_private_cpp_step(struct dtss_cpp_attempt *attempt, struct dtss_cpp_step *step,
+				   struct dtss_cpp_call *call);
+/* Makes the handler durable. Its waits then return DTSS_E_SUSPENDED until they are over. */
+DTSS_API void dtss_private_cpp_set_durable(struct dtss_cpp_attempt *attempt);
+/* name may be NULL. */
+DTSS_API int dtss_private_cpp_sleep(struct dtss_cpp_attempt *attempt, uint64_t ms, const char *name,
+				    struct dtss_cpp_call *call);
+/* Passes the message to on_value. A timeout_ms of -1 means no limit. DTSS_E_AGAIN: the timeout has passed. */
+DTSS_API int dtss_private_cpp_receive(struct dtss_cpp_attempt *attempt, const char *name, int64_t timeout_ms,
+				      struct dtss_cpp_call *call);
 /*
  * Ends the attempt, and stores its outcome in the background. facts has the handler's decision, and is_interrupted if the
  * handler has failed with DTSS_E_CLOSED; the library adds what it has observed. result may be NULL. In a child that the handler

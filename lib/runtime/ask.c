@@ -246,6 +246,25 @@ int hub_ask(struct hub *h, struct hub_ask *ask, uint32_t type)
 	return rc;
 }
 
+void hub_ask_all(struct hub *h, struct hub_ask *const *asks, size_t count)
+{
+	pthread_cond_t came;
+
+	pthread_cond_init(&came, &h->clock);
+	pthread_mutex_lock(&h->lock);
+	for (size_t i = 0; i < count; i++) {
+		asks[i]->came = &came;
+		asks[i]->result = hub_begin(h, asks[i]);
+		asks[i]->done = asks[i]->result < 0;
+	}
+	if (!h->closing)
+		hub_turn(h);
+	for (size_t i = 0; i < count; i++)
+		ask_wait(h, asks[i]);
+	pthread_mutex_unlock(&h->lock);
+	pthread_cond_destroy(&came);
+}
+
 void hub_keep_ids(struct hub_ask *ask, const struct dtss_answer *answer)
 {
 	uint64_t *ids = ask->out;

@@ -151,6 +151,42 @@ int hub_follow_run(struct hub *h, struct hub_follow *follow, char *message)
 	return hub_follow_ask(h, follow, &ask);
 }
 
+static void follow_keep_read(struct hub_ask *ask, const struct dtss_answer *answer)
+{
+	struct hub_read *reading = ask->out;
+
+	(void)hub_follow_keep(ask->owner, &reading->follow, answer, &reading->task);
+}
+
+void hub_read_results(struct hub *h, struct hub_read *reads, size_t count)
+{
+	struct hub_ask *asks[HUB_READS_MAX];
+	size_t active = count;
+
+	for (size_t i = 0; i < count; i++) {
+		reads[i].follow.goal = HUB_GOAL_RESULT;
+		reads[i].follow.stops_at_success = 1;
+		reads[i].ask = (struct hub_ask){ .keep = follow_keep_read, .owner = h, .out = &reads[i] };
+		hub_follow_request(&reads[i].follow, &reads[i].ask.request);
+		asks[i] = &reads[i].ask;
+	}
+	while (active > 0) {
+		const size_t asked = active;
+
+		hub_ask_all(h, asks, asked);
+		active = 0;
+		for (size_t i = 0; i < asked; i++) {
+			struct hub_read *reading = asks[i]->out;
+
+			reading->verdict = hub_follow_advance(&reading->follow, reading->ask.result);
+			if (reading->verdict == HUB_CONTINUE) {
+				hub_follow_request(&reading->follow, &reading->ask.request);
+				asks[active++] = &reading->ask;
+			}
+		}
+	}
+}
+
 /* A read gets DTSS_E_NOSPC while the scheduler reloads after a write to a full disk. */
 int hub_watch_outlasts(int error)
 {

@@ -62,6 +62,19 @@ int hub_follow_ask(struct hub *hub, struct hub_follow *follow, struct hub_ask *a
 /* The same, for a caller that needs no more than follow has. message is as in hub.h. */
 int hub_follow_run(struct hub *hub, struct hub_follow *follow, char *message);
 
+#define HUB_READS_MAX 64 /* of one hub_read_results() */
+
+/* One task of hub_read_results(). The caller sets follow.task, zeroes the rest, and frees follow.result. */
+struct hub_read {
+	struct hub_follow follow;
+	struct hub_task task;
+	int verdict; /* HUB_ENDED, HUB_UNFINISHED or an error, whose reason is in ask */
+	struct hub_ask ask;
+};
+
+/* Reads the tasks, and the results of those that have succeeded. Their requests share round trips. */
+void hub_read_results(struct hub *hub, struct hub_read *reads, size_t count);
+
 /* Returns 1 if this error of a read says nothing about the task, so that a watch has to read it again. */
 int hub_watch_outlasts(int error);
 /* Returns 1 if the task reports other progress than *last, and then updates *last. */

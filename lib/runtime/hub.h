@@ -25,7 +25,7 @@ struct hub_config {
 	uint32_t *reason;
 };
 
-/* An attempt to work on. hub_list() and hub_steps() return lists of these. Free each with hub_free(). */
+/* An attempt to work on. hub_list() returns lists of these. Free each with hub_free(). */
 struct hub_work {
 	uint64_t task;
 	uint64_t fence;
@@ -236,21 +236,6 @@ int hub_list(struct hub *hub, uint32_t states, uint32_t limit, uint64_t *cursor,
  * and the schedule's name as its payload. The task of a workflow or of a dynamic schedule is left empty.
  */
 int hub_schedules(struct hub *hub, const char *after, struct hub_work **ret_list);
-
-/* ---- steps and output: steps.c ---- */
-
-/*
- * Returns the names and values of the task's completed steps, in the order in which they were recorded. It waits for an
- * unreachable scheduler as hub_record() does.
- */
-int hub_steps(struct hub *hub, uint64_t task, uint64_t fence, struct hub_work **ret_list);
-/*
- * Appends steps to the attempt's record at *offset, and advances *offset once they are durable. The first call of an
- * attempt must include the steps that hub_steps() returned. Unlike dtss_node_record(), this does not hold the lock.
- * During an outage it keeps trying, until the attempt or the worker has to stop or DTSS_OUTAGE_MS_MAX has passed.
- */
-int hub_record(struct hub *hub, uint64_t task, uint64_t fence, const struct dtss_step *steps, size_t count,
-	       uint64_t *offset);
 
 /* ---- the step records of one attempt: journal.c ---- */
 

@@ -247,6 +247,8 @@ void hub_keep_log(struct hub_ask *ask, const struct dtss_answer *answer);
 void hub_keep_result(struct hub_ask *ask, const struct dtss_answer *answer);
 /* ask.c: sends the request and waits for its response. Call it without the lock. */
 int hub_ask(struct hub *hub, struct hub_ask *ask, uint32_t type);
+/* ask.c: the same for several requests at once, whose types are set. Each gets its own result. */
+void hub_ask_all(struct hub *hub, struct hub_ask *const *asks, size_t count);
 /* ask.c: converts the task with that index in the current response. */
 void hub_task_of(struct hub *hub, const struct dtss_task_view *view, size_t index, struct hub_task *ret_task);
 /* work.c: copies the fields that a worker needs, and the token, which may be NULL. Returns NULL without memory. */

@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: MIT */
 #include "runtime/job.h"
 #include <poll.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 #include "base/units.h"
+#include "codec/cut.h"
+#include "runtime/replay.h"
 
 /* What a worker observes while a handler runs, and the outcome that follows from it. */
 
@@ -12,24 +15,34 @@
 
 void hub_job_init(struct hub_job *job, struct hub *hub, struct hub_work *work)
 {
-	*job = (struct hub_job){ .hub = hub, .work = work };
+	*job = (struct hub_job){ .hub = hub, .work = work, .thread = pthread_self() };
 	pthread_mutex_init(&job->lock, NULL);
 }
 
 void hub_job_clear(struct hub_job *job)
 {
 	pthread_mutex_destroy(&job->lock);
-	for (struct hub_work *step = job->steps, *next; step != NULL; step = next) {
-		next = step->next;
-		hub_free(step);
-	}
+	replay_free(job->replay);
 	hub_free(job->work);
 }
 
 int hub_job_note(struct hub_job *job, int error)
 {
 	if (dtss_error_is_outage(error))
-		job->saw_outage = 1;
+		job->outages++;
+	return error;
+}
+
+int hub_problem_set(struct hub_problem *problem, int error, const char *format, ...)
+{
+	char text[sizeof problem->message + 1]; /* The extra byte shows cut_text() that the text was too long. */
+	va_list arguments;
+
+	va_start(arguments, format);
+	(void)vsnprintf(text, sizeof text, format, arguments);
+	va_end(arguments);
+	cut_text(problem->message, sizeof problem->message, text);
+	problem->reason = DTSS_REASON_OF_ERROR(error);
 	return error;
 }
 
@@ -53,6 +66,39 @@ static int job_is_plain_success(const struct dtss_attempt_facts *facts)
 	       !facts->is_interrupted && !facts->is_declined;
 }
 
+/* Replaces the handler's decision. */
+static void job_overrule(struct dtss_attempt_facts *facts, uint32_t control, const char *message)
+{
+	facts->exit_code = 1;
+	facts->control = control;
+	facts->delay_ms = 0;
+	facts->message = message;
+	facts->is_declined = 0;
+}
+
+/* Applies the rules of steps and waits to the handler's decision. */
+static void job_conclude(struct hub_job *job, struct dtss_attempt_facts *facts)
+{
+	struct hub_problem problem;
+	const int has_failed = facts->exit_code != 0 && facts->control == DTSS_CONTROL_NONE;
+
+	pthread_mutex_lock(&job->lock);
+	if (job->halt == HUB_HALT_FATAL) {
+		job_overrule(facts, DTSS_CONTROL_FATAL, job->halt_message);
+	} else if (job->halt == HUB_HALT_SUSPEND) {
+		job_overrule(facts, DTSS_CONTROL_SUSPEND, NULL);
+	} else if (job->halt == HUB_HALT_ABORT && (facts->exit_code == 0 || job->outages > 0)) {
+		job_overrule(facts, DTSS_CONTROL_NONE, job->halt_message);
+	} else if (job->has_unrecorded_step && has_failed) {
+		facts->control = DTSS_CONTROL_FATAL; /* A retry would repeat the step's work. */
+	} else if (facts->control == DTSS_CONTROL_SNOOZE && replay_store_before_snooze(job, &problem) < 0) {
+		job_overrule(facts, DTSS_CONTROL_NONE, "the error of a step could not be recorded before a snooze");
+	} else if (job->is_durable && job_is_plain_success(facts)) {
+		replay_warn_unused(job);
+	}
+	pthread_mutex_unlock(&job->lock);
+}
+
 /* Without memory for a report, the attempt would keep its lease for ever, so this function keeps trying. */
 void hub_job_report(struct hub_job *job, struct dtss_attempt_facts facts, const void *result, size_t result_len)
 {
@@ -62,13 +108,14 @@ void hub_job_report(struct hub_job *job, struct dtss_attempt_facts facts, const 
 	struct dtss_typed_outcome outcome = { .size = sizeof outcome };
 	int has_succeeded, rc;
 
+	job_conclude(job, &facts);
 	if (facts.is_declined) {
 		(void)snprintf(declined, sizeof declined, "no handler for task name \"%.200s\"", work->name);
 		facts.message = declined;
 	}
 	if (facts.message != NULL && strlen(facts.message) > DTSS_DETAIL_LEN_MAX)
 		stderr_len = strlen(facts.message);
-	facts.outage = job->saw_outage ? DTSS_CIRCUMSTANCE_TRANSIENT : 0;
+	facts.outage = job->outages > 0 ? DTSS_CIRCUMSTANCE_TRANSIENT : 0;
 	facts.has_stalled = job->stalled && hub_must_stop(job->hub, work->fence) == 2;
 	has_succeeded = job_is_plain_success(&facts) || hub_classify(job->hub, work->fence, &facts, &outcome) == 1;
 	for (;;) {

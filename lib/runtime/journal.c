@@ -11,7 +11,6 @@
 /* The step records of one attempt. It uses plain requests, so it works in any process that knows the fencing token. */
 
 #define JOURNAL_AGAIN_MS 250 /* between two tries of a request during an outage */
-#define JOURNAL_APPEND_MAX (DTSS_RESULT_CHUNK_MAX + 1024)
 
 struct journal_entry {
 	struct dtss_step_record record; /* It points into bytes. */
@@ -65,7 +64,7 @@ static int journal_may_repeat(const struct hub_ask *ask, int error)
 {
 	if (ask->request.type == DTSS_REQUEST_LOG_READ)
 		return error == DTSS_E_NOT_LEADER || error == DTSS_E_UNKNOWN;
-	return dtss_error_is_outage(error) || (error == DTSS_E_FULL && ask->reason != DTSS_REASON_TOO_MANY_WAITS);
+	return dtss_error_is_outage(error) || error == DTSS_E_FULL;
 }
 
 /*
@@ -280,7 +279,7 @@ static int journal_append(struct hub_journal *journal)
 	uint8_t *bytes;
 	int rc;
 
-	while (end < journal->count && len + journal->entries[end]->len <= JOURNAL_APPEND_MAX)
+	while (end < journal->count && len + journal->entries[end]->len <= DTSS_STEPS_CHUNK_MAX)
 		len += journal->entries[end++]->len;
 	bytes = malloc(len);
 	if (bytes == NULL)
@@ -298,7 +297,8 @@ static int journal_append(struct hub_journal *journal)
 		journal->stored = end;
 		journal->offset += len;
 	}
-	return rc;
+	/* The records that were read have been removed since. The job is not at fault, and its next attempt reads again. */
+	return rc == DTSS_E_OFFSET ? DTSS_E_UNKNOWN : rc;
 }
 
 static int journal_check(const struct hub_journal *journal, const struct dtss_step_record *record)

@@ -1,175 +1,443 @@
 /* SPDX-License-Identifier: MIT */
 #include <poll.h>
-#include <stdlib.h>
+#include <stdio.h>
 #include <string.h>
 #include "base/units.h"
-#include "runtime/job.h"
+#include "runtime/replay.h"
 
-/* These are plain log requests, so any process that knows the attempt's fencing token can make them. */
+/* The steps of a handler; see dtss_steps(7). The job's lock is held, except while a step runs or pauses. */
 
-#define STEPS_AGAIN_MS 250 /* between two attempts to read or store steps during an outage */
+#define STEP_CHECKSUM_LEN 21 /* a tilde and 64 bits in decimal */
+#define STEP_FNV_BASIS UINT64_C(14695981039346656037)
+#define STEP_FNV_PRIME UINT64_C(1099511628211)
+#define STEP_POLL_MS 20 /* between two checks for a stop during a backoff */
+#define STEP_STOPPED "was cancelled, has timed out or has lost its lease"
 
-static void keep_steps(struct hub_ask *ask, const struct dtss_answer *answer)
+/* ---- names ---- */
+
+/* A name that is too long ends in its FNV-1a checksum. */
+static void step_full_name(const struct replay_name *parent, const char *name, char ret_name[REPLAY_NAME_SIZE])
 {
-	struct hub_found *found = ask->out;
-	const uint8_t *data = answer->u.log.data;
-	size_t used = 0;
+	char full[2 * REPLAY_NAME_SIZE];
+	uint64_t checksum = STEP_FNV_BASIS;
 
-	for (size_t at = 0; at < answer->u.log.len && found->error == 0; at += used) {
-		struct dtss_task_spec entry = { .size = sizeof entry };
-		struct dtss_step step;
-
-		found->error = dtss_step_decode(data + at, answer->u.log.len - at, &step, &used);
-		if (found->error != 0)
-			return;
-		entry.name = step.name;
-		entry.payload = step.value;
-		entry.payload_len = step.value_len;
-		(void)hub_found_add(found, &entry);
+	(void)snprintf(full, sizeof full, "%s%s%s", parent != NULL ? parent->text : "", parent != NULL ? "/" : "",
+		       name);
+	if (strlen(full) <= DTSS_NAME_LEN_MAX) {
+		memcpy(ret_name, full, strlen(full) + 1);
+		return;
 	}
+	for (const char *at = full; *at != '\0'; at++)
+		checksum = (checksum ^ (unsigned char)*at) * STEP_FNV_PRIME;
+	(void)snprintf(ret_name, REPLAY_NAME_SIZE, "%.*s~%" PRIu64, DTSS_NAME_LEN_MAX - STEP_CHECKSUM_LEN, full,
+		       checksum);
 }
 
-/* A hub that has never had slots belongs to a worker's child process, which is stopped by a signal instead. */
-static int steps_are_wanted(struct hub *h, uint64_t fence)
+/* Returns the entry for the step's name, which is relative to the step that the calling thread is running. */
+static int step_find_name(struct hub_job *job, const char *given, struct replay_name **ret_name,
+			  struct hub_problem *problem)
 {
-	int is_wanted;
+	struct replay_name *parent = replay_current_step(job);
+	char full[REPLAY_NAME_SIZE];
+
+	step_full_name(parent, given, full);
+	*ret_name = replay_name(job, full, problem);
+	if (*ret_name == NULL)
+		return DTSS_E_NOMEM;
+	if (job->is_durable && full[0] == '#')
+		return hub_problem_set(problem, DTSS_E_INVALID,
+				       "step \"%s\": in a durable job, the name of a step must not start with #", full);
+	if (!(*ret_name)->is_used)
+		(*ret_name)->parent = parent;
+	if (parent != NULL)
+		parent->has_nested = 1;
+	return 0;
+}
+
+/* ---- values and errors ---- */
+
+static int step_store(struct hub_job *job, const char *name, const void *value, size_t len, struct hub_problem *problem)
+{
+	const struct dtss_step_record record = {
+		.size = sizeof record, .name = name, .value = value, .value_len = len
+	};
+
+	return replay_store(job, &record, 1, problem);
+}
+
+/* A job's error is cut off, so the problem follows the fix. */
+static int step_fail_large(struct hub_job *job, const char *name, size_t len, struct hub_problem *problem)
+{
+	if (len > DTSS_JOB_STEP_LEN_MAX)
+		(void)hub_problem_set(problem, DTSS_E_TOO_BIG,
+				      "return less, such as an ID: the limit is %d bytes, but there are %zu",
+				      DTSS_JOB_STEP_LEN_MAX, len);
+	else
+		(void)hub_problem_set(problem, DTSS_E_TOO_BIG,
+				      "return smaller values, or split the task: its steps exceed their total limit");
+	(void)hub_problem_set(problem, DTSS_E_TOO_BIG, "a step has run, and a retry runs it again; %s in step \"%s\"",
+			      problem->message, name);
+	job->has_unrecorded_step = 1;
+	return replay_fail(job, DTSS_E_TOO_BIG, problem);
+}
+
+static struct dtss_step_record step_error_record(const char *name, uint32_t kind, const struct hub_try *failed)
+{
+	return (struct dtss_step_record){ .size = sizeof(struct dtss_step_record),
+					  .name = name,
+					  .kind = kind,
+					  .value = failed->message,
+					  .value_len = strlen(failed->message),
+					  .error_type = failed->type };
+}
+
+static int step_fail(const char *name, const struct hub_try *failed, struct hub_problem *problem)
+{
+	return hub_problem_set(problem, DTSS_E_FAILED, "step \"%s\" failed: %s", name, failed->message);
+}
+
+/* Returns 0 for the record of a value, and otherwise repeats the error. */
+static int step_replay(const struct dtss_step_record *record, struct hub_try *ret_failed, struct hub_problem *problem)
+{
+	if (record->kind == DTSS_STEP_VALUE)
+		return 0;
+	(void)snprintf(ret_failed->type, sizeof ret_failed->type, "%s",
+		       record->error_type != NULL ? record->error_type : "");
+	(void)snprintf(ret_failed->message, sizeof ret_failed->message, "%.*s", (int)record->value_len,
+		       (const char *)record->value);
+	return step_fail(record->name, ret_failed, problem);
+}
+
+/* data 0.2: a value that is stored under a nested step's own name goes to the first step that asks. */
+static int step_adopt_flat(struct hub_job *job, const char *full, const char *given, struct hub_problem *problem)
+{
+	const struct dtss_step_record *flat = replay_find(job, given);
+	struct replay_name *name;
+	int rc;
+
+	if (flat == NULL || replay_find(job, full) != NULL || replay_is_used(job, given))
+		return 0;
+	name = replay_name(job, given, problem);
+	if (name == NULL)
+		return DTSS_E_NOMEM;
+	name->is_used = 1;
+	rc = step_store(job, full, flat->value, flat->value_len, problem);
+	return rc == DTSS_E_TOO_BIG ? step_fail_large(job, full, flat->value_len, problem) : rc;
+}
+
+/* ---- tries ---- */
+
+/* Writes the name of a record about the try with this number, which counts from 1. */
+static void step_try_name(const char *prefix, const char *step, uint64_t number, char ret_name[REPLAY_NAME_SIZE])
+{
+	char part[REPLAY_PART_SIZE];
+
+	replay_shorten(step, part);
+	(void)snprintf(ret_name, REPLAY_NAME_SIZE, "%s%s#%" PRIu64, prefix, part, number);
+}
+
+static uint64_t step_count_failed_tries(const struct hub_job *job, const char *step, uint64_t retries)
+{
+	char name[REPLAY_NAME_SIZE];
+	uint64_t count = 0;
+
+	for (; count < retries; count++) {
+		step_try_name(REPLAY_TRY, step, count + 1, name);
+		if (replay_find(job, name) == NULL)
+			break;
+	}
+	return count;
+}
+
+static uint64_t step_backoff_ms(const struct hub_step_call *step, uint64_t failures)
+{
+	const uint64_t first_ms = step->backoff_ms != 0 ? step->backoff_ms : DTSS_BACKOFF_MS_MIN_DEFAULT;
+	const uint64_t max_ms = first_ms > DTSS_BACKOFF_MS_MAX_DEFAULT ? first_ms : DTSS_BACKOFF_MS_MAX_DEFAULT;
+	uint64_t ms = first_ms;
+
+	for (uint64_t i = 1; i < failures && ms < max_ms; i++)
+		ms *= 2;
+	return ms < max_ms ? ms : max_ms;
+}
+
+static int step_worker_is_stopping(struct hub *h)
+{
+	int is_stopping;
 
 	if (hub_enter(h) < 0)
-		return 0;
-	is_wanted = !h->works || (h->slots > 0 && dtss_node_stopping(h->node, fence) == 0);
+		return 1;
+	is_stopping = h->slots == 0;
 	pthread_mutex_unlock(&h->lock);
-	return is_wanted;
+	return is_stopping;
 }
 
-/* A job may reach its first step after hours of work, so the read waits for the scheduler as long as the attempt may run. */
-int hub_steps(struct hub *h, uint64_t task, uint64_t fence, struct hub_work **ret_list)
+/* Waits in this thread. If the attempt has to stop, it returns early, and leaves that error to the next try. */
+static int step_pause(struct hub_job *job, const char *name, uint64_t ms, struct hub_problem *problem)
 {
-	const uint64_t give_up_ns = dtss_now().mono_ns + DTSS_OUTAGE_MS_MAX * NS_PER_MS;
+	const uint64_t until_ns = dtss_now().mono_ns + ms * NS_PER_MS;
 
-	for (;;) {
-		struct hub_found found = { 0 };
-		struct hub_ask ask = { .keep = keep_steps, .out = &found };
-		int rc;
+	for (uint64_t now_ns = dtss_now().mono_ns; now_ns < until_ns; now_ns = dtss_now().mono_ns) {
+		const uint64_t left_ms = (until_ns - now_ns) / NS_PER_MS + 1;
 
-		ask.request.u.log_read.task.v = task;
-		ask.request.u.log_read.chunk.stream = DTSS_LOG_STEPS;
-		ask.request.u.log_read.chunk.len = DTSS_STEPS_BYTES_MAX;
-		rc = hub_found_give(&found, hub_ask(h, &ask, DTSS_REQUEST_LOG_READ), ret_list);
-		if (rc != DTSS_E_NOT_LEADER && rc != DTSS_E_UNKNOWN)
-			return rc;
-		if (dtss_now().mono_ns >= give_up_ns || !steps_are_wanted(h, fence))
-			return rc;
-		(void)poll(NULL, 0, STEPS_AGAIN_MS);
+		if (job->is_durable && job->halt != HUB_HALT_NONE)
+			return hub_problem_set(problem, job->halt_error, "%s", job->halt_message);
+		if (hub_must_stop(job->hub, job->work->fence) != 0)
+			break;
+		if (step_worker_is_stopping(job->hub)) {
+			job->interrupted = 1;
+			(void)hub_problem_set(problem, DTSS_E_CLOSED,
+					      "step \"%s\" was not tried again, because the worker is stopping", name);
+			return replay_halt(job, HUB_HALT_ABORT, DTSS_E_CLOSED, problem);
+		}
+		pthread_mutex_unlock(&job->lock);
+		(void)poll(NULL, 0, left_ms < STEP_POLL_MS ? (int)left_ms : STEP_POLL_MS);
+		pthread_mutex_lock(&job->lock);
 	}
+	return 0;
 }
 
-/* The step's work is done, so its record waits for an outage to end. Appending the same bytes again is harmless. */
-static int steps_append(struct hub *h, uint64_t task, const struct dtss_log_chunk *chunk)
+/* Returns 1 if the backoffs of a step that the calling thread is about to run can suspend the job. */
+static int step_may_suspend(const struct hub_job *job, const struct replay_name *name)
 {
-	const uint64_t give_up_ns = dtss_now().mono_ns + DTSS_OUTAGE_MS_MAX * NS_PER_MS;
-
-	for (int is_unknown = 0;;) {
-		struct hub_ask ask = { .request.u.log_append = { { task }, *chunk } };
-		const int rc = hub_ask(h, &ask, DTSS_REQUEST_LOG_APPEND);
-
-		is_unknown |= rc == DTSS_E_UNKNOWN;
-		if (!dtss_error_is_outage(rc) && rc != DTSS_E_FULL)
-			return rc;
-		if (dtss_now().mono_ns >= give_up_ns || !steps_are_wanted(h, chunk->fence))
-			return is_unknown ? DTSS_E_UNKNOWN : rc;
-		(void)poll(NULL, 0, STEPS_AGAIN_MS);
-	}
+	return job->is_durable && name->parent == NULL && pthread_equal(job->thread, pthread_self()) &&
+	       job->replay->open_count == 0;
 }
 
-int hub_record(struct hub *h, uint64_t task, uint64_t fence, const struct dtss_step *steps, size_t count,
-	       uint64_t *offset)
+/* Runs the step once. Returns DTSS_E_FAILED only for a failure that counts as a try. */
+static int step_try(struct hub_job *job, struct hub_step_call *step, struct replay_name *name,
+		    struct hub_problem *problem)
 {
-	struct dtss_log_chunk chunk = { .fence = fence, .stream = DTSS_LOG_STEPS, .offset = *offset };
-	uint8_t *bytes;
-	size_t at = 0;
+	struct replay_frame frame = { job->replay->frames, pthread_self(), name }, **link;
+	const int outages = job->outages;
 	int rc;
 
-	for (size_t i = 0; i < count; i++)
-		chunk.len += dtss_step_encode(&steps[i], NULL, 0);
-	if (*offset + chunk.len > DTSS_STEPS_BYTES_MAX)
-		return DTSS_E_TOO_BIG;
-	bytes = malloc(chunk.len + 1);
-	if (bytes == NULL)
-		return DTSS_E_NOMEM;
-	for (size_t i = 0; i < count; i++)
-		at += dtss_step_encode(&steps[i], bytes + at, chunk.len - at);
-	chunk.data = bytes;
-	rc = steps_append(h, task, &chunk);
-	free(bytes);
+	job->replay->frames = &frame;
+	step->last = (struct hub_try){ .value = "" };
+	pthread_mutex_unlock(&job->lock);
+	rc = step->run(step->ctx, &step->last);
+	if (rc == DTSS_E_FORKED)
+		return hub_problem_set(problem, rc, "%s", "");
+	pthread_mutex_lock(&job->lock);
+	for (link = &job->replay->frames; *link != &frame; link = &(*link)->next)
+		;
+	*link = frame.next;
 	if (rc == 0)
-		*offset += chunk.len;
-	return rc;
+		return 0;
+	replay_release_nested(job, name);
+	(void)step_fail(name->text, &step->last, problem);
+	if (!job->is_durable && step->retries == 0)
+		return rc;
+	if (rc == DTSS_E_FAILED && job->halt > HUB_HALT_SUSPEND)
+		return hub_problem_set(problem, job->halt_error, "%s", job->halt_message);
+	if (rc == DTSS_E_FAILED && hub_stopping(job->hub, job->work->fence) > 0)
+		return hub_problem_set(problem, DTSS_E_FENCED, "step \"%s\" has stopped: the task " STEP_STOPPED,
+				       name->text);
+	if (rc == DTSS_E_FAILED && job->interrupted)
+		rc = DTSS_E_CLOSED;
+	if (rc == DTSS_E_FAILED && job->outages != outages)
+		rc = DTSS_E_UNKNOWN;
+	if (rc == DTSS_E_FAILED)
+		return rc;
+	(void)hub_problem_set(problem, rc, "step \"%s\" was interrupted: %s", name->text, step->last.message);
+	return job->is_durable ? replay_halt(job, HUB_HALT_ABORT, rc, problem) : rc;
 }
 
-/* ---- the steps of a job in this process ---- */
-
-int hub_job_step_find(struct hub_job *job, const char *name, struct hub_work **ret_step)
+/* Waits for the backoff after so many failures, if any, and checks that the next try may start. */
+static int step_prepare(struct hub_job *job, const struct hub_step_call *step, const struct replay_name *name,
+			uint64_t failures, struct hub_problem *problem)
 {
-	struct hub_work *step;
+	char backoff[REPLAY_NAME_SIZE];
 	int rc = 0;
 
-	if (!job->steps_read) {
-		const uint64_t begun = hub_job_stall_begin(job);
-
-		rc = hub_job_note(job, hub_steps(job->hub, job->work->task, job->work->fence, &job->steps));
-		hub_job_stall_end(job, begun);
-		job->steps_read = rc == 0;
+	if (failures > 0 && step_may_suspend(job, name)) {
+		step_try_name(REPLAY_BACKOFF, name->text, failures, backoff);
+		rc = replay_sleep(job, backoff, step_backoff_ms(step, failures), problem);
 	}
-	for (step = job->steps; step != NULL && strcmp(step->name, name) != 0; step = step->next)
-		;
-	*ret_step = step;
-	return rc;
+	if (rc == 0 && hub_stopping(job->hub, job->work->fence) != 0)
+		rc = hub_problem_set(problem, DTSS_E_FENCED, "step \"%s\" was not started: the task " STEP_STOPPED,
+				     name->text);
+	return rc < 0 ? rc : replay_store_deferred(job, problem);
 }
 
-/* Stores the steps from this one to the end of the list. */
-static int steps_store(struct hub_job *job, const struct hub_work *first)
+/* Tries the step until it succeeds or has no retry left. */
+static int step_try_all(struct hub_job *job, struct hub_step_call *step, struct replay_name *name,
+			struct hub_problem *problem)
 {
-	const uint64_t begun = hub_job_stall_begin(job);
-	struct dtss_step *steps;
-	size_t count = 1, i = 0;
-	int rc;
+	for (uint64_t failures = step_count_failed_tries(job, name->text, step->retries);;) {
+		char text[REPLAY_NAME_SIZE];
+		struct dtss_step_record record;
+		int rc = step_prepare(job, step, name, failures, problem);
 
-	for (const struct hub_work *at = first->next; at != NULL; at = at->next)
-		count++;
-	steps = calloc(count, sizeof *steps);
-	if (steps == NULL)
-		return DTSS_E_NOMEM;
-	for (const struct hub_work *at = first; at != NULL; at = at->next)
-		steps[i++] = (struct dtss_step){ at->name, at->payload, at->len };
-	rc = hub_record(job->hub, job->work->task, job->work->fence, steps, count, &job->steps_offset);
-	hub_job_stall_end(job, begun);
-	free(steps);
-	return rc;
+		if (rc == 0)
+			rc = step_try(job, step, name, problem);
+		if (rc != DTSS_E_FAILED || step->last.is_fatal || failures == step->retries)
+			return rc;
+		step_try_name(REPLAY_TRY, name->text, ++failures, text);
+		record = step_error_record(text, DTSS_STEP_FAILED_TRY, &step->last);
+		rc = replay_store_own(job, &record, 1, problem);
+		if (rc == 0 && !step_may_suspend(job, name))
+			rc = step_pause(job, name->text, step_backoff_ms(step, failures), problem);
+		if (rc < 0)
+			return rc;
+	}
 }
 
-/* The first record of an attempt repeats the steps of earlier attempts, because a later attempt reads only the last record. */
-int hub_job_step_add(struct hub_job *job, const struct dtss_step *step)
+/* Runs a step that has no record. Afterwards it has one, or its name is free again. */
+static int step_run(struct hub_job *job, struct hub_step_call *step, struct replay_name *name,
+		    struct hub_problem *problem)
 {
-	const struct dtss_task_spec entry = {
-		.size = sizeof entry, .name = step->name, .payload = step->value, .payload_len = step->value_len
-	};
-	struct hub_work **link = &job->steps;
-	int rc;
+	int rc = step_try_all(job, step, name, problem);
 
-	if (job->steps_error < 0)
-		return job->steps_error;
-	while (*link != NULL)
-		link = &(*link)->next;
-	*link = hub_work_new(&entry, NULL);
-	if (*link == NULL)
-		return DTSS_E_NOMEM;
-	(*link)->fence = job->work->fence;
-	rc = steps_store(job, job->steps_offset == 0 ? job->steps : *link);
+	if (rc == DTSS_E_FORKED)
+		return rc;
+	if (rc == DTSS_E_FAILED && (job->is_durable || step->retries > 0)) {
+		const struct dtss_step_record record = step_error_record(name->text, DTSS_STEP_ERROR, &step->last);
+
+		rc = replay_defer(job, &record, problem);
+	} else if (rc == 0) {
+		rc = step_store(job, name->text, step->last.value, step->last.len, problem);
+		if (rc == DTSS_E_TOO_BIG)
+			(void)step_fail_large(job, name->text, step->last.len, problem);
+	}
 	if (rc < 0) {
-		hub_free(*link);
-		*link = NULL;
+		replay_release_nested(job, name);
+		name->is_used = 0;
 	}
-	if (rc == DTSS_E_UNKNOWN)
-		job->steps_error = rc;
-	return hub_job_note(job, rc);
+	return rc;
+}
+
+static int step_call(struct hub_job *job, struct hub_step_call *step, const struct dtss_step_record **ret_record,
+		     struct hub_problem *problem)
+{
+	struct replay_name *name;
+	int rc = replay_enter(job, problem);
+
+	if (rc < 0 || (rc = step_find_name(job, step->name, &name, problem)) < 0)
+		return rc;
+	if (name->is_used) {
+		(void)hub_problem_set(problem, DTSS_E_STATE,
+				      "step \"%s\" was already called in this attempt, and a name has only one stored "
+				      "result; give each call its own name, for example by including its arguments",
+				      name->text);
+		return replay_halt(job, HUB_HALT_FATAL, DTSS_E_STATE, problem);
+	}
+	if (job->replay->is_unscoped && (rc = step_adopt_flat(job, name->text, step->name, problem)) < 0)
+		return rc;
+	name->is_used = 1;
+	if (replay_find(job, name->text) == NULL && (rc = step_run(job, step, name, problem)) < 0)
+		return rc;
+	*ret_record = replay_find(job, name->text);
+	return step_replay(*ret_record, &step->last, problem);
+}
+
+int hub_job_step(struct hub_job *job, struct hub_step_call *step, const struct dtss_step_record **ret_record,
+		 struct hub_problem *problem)
+{
+	int rc;
+
+	if (step->retries >= DTSS_ATTEMPTS_MAX)
+		return hub_problem_set(problem, DTSS_E_TOO_BIG,
+				       "step \"%s\": retries is %" PRIu64 "; expected at most %d", step->name,
+				       step->retries, DTSS_ATTEMPTS_MAX - 1);
+	if (step->backoff_ms > DTSS_DURATION_MS_MAX)
+		return hub_problem_set(problem, DTSS_E_TOO_BIG, "step \"%s\": the backoff must be from 0 to a year",
+				       step->name);
+	pthread_mutex_lock(&job->lock);
+	rc = step_call(job, step, ret_record, problem);
+	if (rc != DTSS_E_FORKED) /* In the child, the lock may belong to a thread that does not exist. */
+		pthread_mutex_unlock(&job->lock);
+	return rc;
+}
+
+/* ---- steps in two halves ---- */
+
+static void step_set_open(struct hub_replay *replay, struct replay_name *name, int is_open)
+{
+	replay->open_count -= (size_t)name->is_open;
+	replay->open_count += (size_t)is_open;
+	name->is_open = is_open;
+}
+
+static int step_recall(struct hub_job *job, struct replay_name *name, const struct dtss_step_record **ret_record,
+		       struct hub_problem *problem)
+{
+	struct hub_try failed;
+	int rc;
+
+	if (name->is_used) { /* A loop that repeats a name would skip all its items but the first. */
+		(void)hub_problem_set(
+			problem, DTSS_E_STATE,
+			"step \"%s\" was already recalled or recorded in this attempt; give each step its "
+			"own name, for example by including its arguments",
+			name->text);
+		return replay_halt(job, HUB_HALT_FATAL, DTSS_E_STATE, problem);
+	}
+	*ret_record = replay_find(job, name->text);
+	if (*ret_record != NULL) {
+		name->is_used = 1;
+		rc = step_replay(*ret_record, &failed, problem);
+		return rc < 0 ? rc : 1;
+	}
+	/* This ignores a shutdown, during which the job may still finish. */
+	if (hub_stopping(job->hub, job->work->fence) > 0)
+		return hub_problem_set(problem, DTSS_E_FENCED, "step \"%s\" must not start: the job " STEP_STOPPED,
+				       name->text);
+	rc = replay_store_deferred(job, problem);
+	if (rc == 0 && name->parent == NULL && pthread_equal(job->thread, pthread_self()))
+		step_set_open(job->replay, name, 1);
+	return rc;
+}
+
+int hub_job_recall(struct hub_job *job, const char *given, const struct dtss_step_record **ret_record,
+		   struct hub_problem *problem)
+{
+	struct replay_name *name;
+	int rc;
+
+	pthread_mutex_lock(&job->lock);
+	rc = replay_enter(job, problem);
+	if (rc == 0)
+		rc = step_find_name(job, given, &name, problem);
+	if (rc == 0)
+		rc = step_recall(job, name, ret_record, problem);
+	pthread_mutex_unlock(&job->lock);
+	return rc;
+}
+
+static int step_record(struct hub_job *job, struct replay_name *name, const void *value, size_t len,
+		       struct hub_problem *problem)
+{
+	int rc;
+
+	if (name->is_used || replay_find(job, name->text) != NULL)
+		return hub_problem_set(problem, DTSS_E_STATE, "step \"%s\" has already been recorded", name->text);
+	rc = step_store(job, name->text, value, len, problem);
+	if (rc == DTSS_E_TOO_BIG) {
+		(void)hub_problem_set(problem, rc,
+				      "step \"%s\": all steps of a job can have at most %d bytes, or an eighth of "
+				      "store_bytes_max",
+				      name->text, DTSS_JOB_STEPS_BYTES_MAX);
+		return replay_fail(job, rc, problem);
+	}
+	if (rc == 0) {
+		name->is_used = 1;
+		step_set_open(job->replay, name, 0);
+	}
+	return rc;
+}
+
+int hub_job_record(struct hub_job *job, const char *given, const void *value, size_t len, struct hub_problem *problem)
+{
+	struct replay_name *name;
+	int rc;
+
+	pthread_mutex_lock(&job->lock);
+	rc = replay_load(job,
+			 problem); /* The work is done, perhaps by another thread, so a halt does not prevent this. */
+	if (rc == 0)
+		rc = step_find_name(job, given, &name, problem);
+	if (rc == 0)
+		rc = step_record(job, name, value, len, problem);
+	pthread_mutex_unlock(&job->lock);
+	return rc;
 }

@@ -26,14 +26,15 @@ struct app_handler {
 	struct app_handler *next;
 	int (*function)(struct dtss_job *job, void *ctx);
 	void *ctx;
+	int is_durable;
 	char name[];
 };
 
 struct dtss_job {
 	struct dtss_app *app;
 	struct hub_job base;
-	atomic_int interrupted; /* 1: the handler has learned that the app is closing */
-	int lacks_room;         /* 1: the size limit has refused a submission of the handler */
+	atomic_int has_fatal_step; /* 1: the last step has failed through dtss_job_fatal() */
+	int lacks_room;            /* 1: the size limit has refused a submission of the handler */
 	/* base.lock protects the rest. */
 	void *result; /* NULL: none */
 	size_t result_len;
@@ -44,7 +45,6 @@ struct dtss_job {
 	struct hub_entry *entry;  /* the job's snapshot, once it is needed */
 	struct dtss_app *owner;   /* a connection with the attempt's token, once it is needed */
 	atomic_int is_renumbered; /* 1: base.work->attempt is that of dtss_job_attempt() */
-	int has_repeated_step;    /* 1: that error is the outcome, whatever the handler reports afterwards */
 };
 
 enum app_phase { APP_SUBMIT, APP_FIND, APP_FOLLOW };
@@ -162,6 +162,12 @@ void app_options_drop(const struct dtss_app_options *options);
 int app_refused(struct dtss_app *app, int error, uint64_t task, const char *message);
 /* The same with the hub's lock. The text goes to ret_text, which has DTSS_APP_ERROR_MAX bytes. */
 void app_describe_error(struct dtss_app *app, int error, uint64_t task, const char *message, char *ret_text);
+/* For the result of a function of job.h. After an error, it makes the problem the thread's error. Returns rc. */
+int app_explain(struct dtss_app *app, int rc, const struct hub_problem *problem);
+/* The reverse: copies the thread's error to the problem. Returns rc. */
+int app_keep_problem(int rc, struct hub_problem *problem);
+/* Describes the failure of a function that has only returned a status. errors is app_error_count() from before its call. */
+void app_describe_status(const char *function, int status, unsigned errors, char ret_text[DTSS_APP_ERROR_MAX]);
 /* Appends the fix, in the terms of this API, to the hub's message about a refusal. message has HUB_MESSAGE_MAX bytes. */
 void app_advise(uint32_t reason, char *message);
 void app_describe_job(const struct hub_task *task, const char *name, char *ret_text);
@@ -199,6 +205,15 @@ void app_waiters_wake(struct dtss_app *app); /* with the lock */
 /* Names the calling thread's job, if it came from the app's store. detach is the option of the submission. */
 struct dtss_submitter app_submitter(const struct dtss_app *app, uint64_t detach);
 struct dtss_job *app_current_job(const struct dtss_app *app); /* whose handler the calling thread runs, or NULL */
+/* Returns the job whose handler the calling thread runs, if it came from the app's store; otherwise NULL. */
+struct hub_job *app_calling_job(const struct dtss_app *app);
+/*
+ * Sets *ret_job to that job, which records a submission or a message. It fails if the thread runs a durable job of another
+ * store, and what then names the request.
+ */
+int app_recording_job(struct dtss_app *app, const char *what, struct hub_job **ret_job);
+/* Fails if the calling thread runs a durable handler outside a step, because it would repeat this request. */
+int app_check_unrecorded(struct dtss_app *app, const char *what);
 /* Returns error. If it is an outage, a failure of this job, which may be NULL, will use no retry. */
 int app_job_note(struct dtss_job *job, int error);
 const struct app_handler *app_handler_find(struct dtss_app *app, const char *name);
@@ -206,5 +221,14 @@ int app_offer(struct dtss_app *app); /* sends the worker's slots and tags to the
 
 /* job.c */
 int app_job_check(const struct dtss_job *job);
+
+/* step.c. The first three do nothing, and return 0, unless the calling thread runs the function of a dtss_job_step(). */
+/* Ends the current try. Returns 1 for a failure, which concerns only the step, and 0 for a decision about the job. */
+int app_step_decide(struct dtss_job *job, uint32_t control, const char *message);
+/* Keeps the try from succeeding, because its function has seen a stop request and may return early. */
+void app_step_stop(struct dtss_job *job, int error);
+int app_step_set_value(struct dtss_job *job, const void *value, size_t len); /* Returns 1 or an error. */
+/* Returns a copy of the record's value, with a NUL after it. job, ret_value and ret_len may be NULL. */
+int app_give_value(struct dtss_job *job, const struct dtss_step_record *record, void **ret_value, size_t *ret_len);
 
 #endif

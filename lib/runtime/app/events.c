@@ -65,6 +65,8 @@ int dtss_app_submit_async(struct dtss_app *app, const char *name, const void *pa
 		return rc;
 	rc = app_spec_make(&made, &job);
 	if (rc == 0)
+		rc = app_check_unrecorded(app, "dtss_app_submit_async()");
+	if (rc == 0)
 		rc = events_submit(app, &made, user);
 	free(made.after);
 	return app_leave(app, rc);

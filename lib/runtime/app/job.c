@@ -112,11 +112,14 @@ int dtss_job_stopping(struct dtss_job *job)
 	if (rc < 0)
 		return rc;
 	rc = hub_stopping(job->app->hub, job->base.work->fence);
-	if (rc != 0)
+	if (rc != 0) {
+		app_step_stop(job, DTSS_E_FENCED);
 		return rc == 2 ? DTSS_JOB_TIMED_OUT : DTSS_JOB_CANCELLED;
+	}
 	if (!job->app->closing || !job_stop_is_due(job->app))
 		return 0;
-	job->interrupted = 1;
+	job->base.interrupted = 1;
+	app_step_stop(job, DTSS_E_CLOSED);
 	return DTSS_JOB_CLOSING;
 }
 
@@ -164,14 +167,15 @@ static int job_decide(struct dtss_job *job, uint32_t control, uint64_t delay_ms,
 		control = DTSS_CONTROL_NONE;
 		delay_ms = 0;
 	}
+	if (message == NULL)
+		message = "the handler reported a failure";
+	if (app_step_decide(job, control, message))
+		return 1;
 	pthread_mutex_lock(&job->base.lock);
-	if (!job->has_repeated_step) {
-		job->failed = 1;
-		job->control = control;
-		job->delay_ms = delay_ms;
-		cut_text(job->message, sizeof job->message,
-			 message != NULL ? message : "the handler reported a failure");
-	}
+	job->failed = 1;
+	job->control = control;
+	job->delay_ms = delay_ms;
+	cut_text(job->message, sizeof job->message, message);
 	pthread_mutex_unlock(&job->base.lock);
 	return 1;
 }
@@ -205,8 +209,8 @@ int dtss_job_set_result(struct dtss_job *job, const void *result, size_t result_
 	void *copy = NULL;
 	int rc = app_job_check(job);
 
-	if (rc < 0)
-		return rc;
+	if (rc < 0 || (rc = app_step_set_value(job, result, result_len)) != 0)
+		return rc < 0 ? rc : 0;
 	if (result_len > DTSS_RESULT_LEN_MAX)
 		rc = app_fail(DTSS_E_TOO_BIG, "result_len is %zu; expected at most %d", result_len,
 			      DTSS_RESULT_LEN_MAX);

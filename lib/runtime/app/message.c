@@ -76,6 +76,34 @@ int app_refused(struct dtss_app *app, int error, uint64_t task, const char *mess
 			   app_fail(app_job_note(app_current_job(app), error), "%s", text));
 }
 
+int app_explain(struct dtss_app *app, int rc, const struct hub_problem *problem)
+{
+	if (rc >= 0)
+		return rc;
+	if (problem->message[0] == '\0')
+		(void)app_refused(app, rc, 0, "");
+	else
+		(void)app_fail(rc, "%s", problem->message);
+	return app_because(problem->reason, rc);
+}
+
+int app_keep_problem(int rc, struct hub_problem *problem)
+{
+	if (rc < 0) {
+		(void)hub_problem_set(problem, rc, "%s", dtss_app_error());
+		problem->reason = dtss_app_reason();
+	}
+	return rc;
+}
+
+void app_describe_status(const char *function, int status, unsigned errors, char ret_text[DTSS_APP_ERROR_MAX])
+{
+	const int has_error = errors != app_error_count();
+
+	(void)snprintf(ret_text, DTSS_APP_ERROR_MAX, "%s returned %d%s%.900s", function, status,
+		       has_error ? " after this error: " : "", has_error ? dtss_app_error() : "");
+}
+
 /* Returns the word before the name of a terminal state, as in "has expired" and "was cancelled". */
 static const char *app_auxiliary_verb(const struct hub_task *task)
 {

@@ -103,34 +103,37 @@ int app_spec_make(struct app_spec *ret, const struct dtss_job_request *job)
 	return 0;
 }
 
-struct submit_result {
+struct submit_call {
 	uint64_t conflict; /* The hub expects this first. */
+	struct dtss_app *app;
+	const struct dtss_task_spec *specs;
+	size_t count;
+	uint64_t detach;
 	dtss_task_id *ids;
 	int known;
 };
 
 static void submit_keep(struct hub_ask *ask, const struct dtss_answer *answer)
 {
-	struct submit_result *result = ask->out;
+	struct submit_call *call = ask->out;
 
-	if (result->ids != NULL)
-		memcpy(result->ids, answer->u.submit.ids, answer->u.submit.count * sizeof *result->ids);
-	result->known = answer->u.submit.known[0];
+	memcpy(call->ids, answer->u.submit.ids, answer->u.submit.count * sizeof *call->ids);
+	call->known = answer->u.submit.known[0];
 }
 
-static int submit_specs(struct dtss_app *app, const struct dtss_task_spec *specs, size_t count, uint64_t detach,
-			dtss_task_id *ret_ids)
+static int submit_send(struct submit_call *call, const char *step)
 {
 	char message[HUB_MESSAGE_MAX];
+	struct dtss_app *app = call->app;
 	struct dtss_job *job = app_current_job(app);
-	struct submit_result result = { .ids = ret_ids };
 	struct hub_warnings *warnings = NULL;
-	struct hub_ask ask = { .keep = submit_keep, .out = &result, .message = message, .warnings = &warnings };
+	struct hub_ask ask = { .keep = submit_keep, .out = call, .message = message, .warnings = &warnings };
 	int rc;
 
-	ask.request.u.submit.specs = specs;
-	ask.request.u.submit.count = count;
-	ask.request.submitter = app_submitter(app, detach);
+	ask.request.u.submit.specs = call->specs;
+	ask.request.u.submit.count = call->count;
+	ask.request.submitter = app_submitter(app, call->detach);
+	ask.request.submitter.step = step;
 	rc = hub_ask(app->hub, &ask, DTSS_REQUEST_SUBMIT);
 	if (job != NULL && rc == DTSS_E_FULL && ask.reason == DTSS_REASON_STORE_FULL)
 		job->lacks_room = 1;
@@ -138,12 +141,51 @@ static int submit_specs(struct dtss_app *app, const struct dtss_task_spec *specs
 	app_warnings_set(warnings);
 	if (rc == DTSS_E_CLOSED)
 		return app_fail(rc, "the app was closed during the submission, which may have been stored");
-	if (rc != DTSS_E_CONFLICT || result.conflict == 0)
-		return rc < 0 ? app_refused(app, rc, 0, message) : result.known;
+	if (rc != DTSS_E_CONFLICT || call->conflict == 0)
+		return rc < 0 ? app_refused(app, rc, 0, message) : call->known;
 	message[0] = '\0';
-	if (count == 1)
-		hub_explain_conflict(app->hub, specs, result.conflict, HUB_TERMS_C, message);
-	return app_fail(rc, APP_KEY_CONFLICT "%s", result.conflict, message);
+	if (call->count == 1)
+		hub_explain_conflict(app->hub, call->specs, call->conflict, HUB_TERMS_C, message);
+	return app_fail(rc, APP_KEY_CONFLICT "%s", call->conflict, message);
+}
+
+/* For struct hub_effect. */
+static int submit_request(void *call, const char *step, struct hub_problem *problem)
+{
+	return app_keep_problem(submit_send(call, step), problem);
+}
+
+/* A later job with the same debounce key would cancel this one while it waits. */
+static int submit_check_debounce(struct dtss_app *app, const struct dtss_task_spec *spec)
+{
+	const struct app_handler *handler = spec->debounce != NULL ? app_handler_find(app, spec->name) : NULL;
+
+	if (handler == NULL || !handler->is_durable)
+		return 0;
+	return app_because(
+		DTSS_REASON_CANNOT_WAIT,
+		app_fail(DTSS_E_INVALID,
+			 "the job \"%s\" is durable, so it cannot have debounce; debounce an ordinary job that "
+			 "submits it",
+			 spec->name));
+}
+
+/* ids has room for count IDs. */
+static int submit_specs(struct dtss_app *app, const struct dtss_task_spec *specs, size_t count, uint64_t detach,
+			dtss_task_id *ids)
+{
+	struct submit_call call = { .app = app, .specs = specs, .count = count, .detach = detach, .ids = ids };
+	const struct hub_effect effect = { submit_request, &call, ids };
+	struct hub_problem problem;
+	struct hub_job *job;
+	int rc = app_recording_job(app, "a submission to another store", &job);
+
+	for (size_t i = 0; i < count && rc == 0; i++)
+		rc = submit_check_debounce(app, &specs[i]);
+	if (rc < 0)
+		return rc;
+	app_warnings_set(NULL); /* A replayed submission has none. */
+	return app_explain(app, hub_job_submit(job, specs, count, &effect, &problem), &problem);
 }
 
 int dtss_app_submit(struct dtss_app *app, const char *name, const void *payload, size_t payload_len,
@@ -151,13 +193,14 @@ int dtss_app_submit(struct dtss_app *app, const char *name, const void *payload,
 {
 	const struct dtss_job_request job = { name, payload, payload_len, options };
 	struct app_spec made;
+	dtss_task_id id;
 	int rc = app_enter(app);
 
 	if (rc < 0)
 		return rc;
 	rc = app_spec_make(&made, &job);
 	if (rc == 0)
-		rc = submit_specs(app, &made.spec, 1, made.detach, ret_id);
+		rc = submit_specs(app, &made.spec, 1, made.detach, ret_id != NULL ? ret_id : &id);
 	free(made.after);
 	return app_leave(app, rc);
 }
@@ -166,10 +209,12 @@ static int submit_batch(struct dtss_app *app, const struct dtss_job_request *job
 {
 	struct dtss_task_spec *specs = calloc(count, sizeof *specs);
 	void **blocks = calloc(count, sizeof *blocks);
+	dtss_task_id *ids = calloc(count, sizeof *ids);
 	uint64_t detach = 0;
 	int rc = 0;
 
-	if (specs == NULL || blocks == NULL) {
+	if (specs == NULL || blocks == NULL || ids == NULL) {
+		free(ids);
 		free(specs);
 		free(blocks);
 		return app_no_memory();
@@ -189,9 +234,12 @@ static int submit_batch(struct dtss_app *app, const struct dtss_job_request *job
 		}
 	}
 	if (rc == 0)
-		rc = submit_specs(app, specs, count, detach, ret_ids);
+		rc = submit_specs(app, specs, count, detach, ids);
+	if (rc >= 0 && ret_ids != NULL)
+		memcpy(ret_ids, ids, count * sizeof *ids);
 	for (size_t i = 0; i < count; i++)
 		free(blocks[i]);
+	free(ids);
 	free(specs);
 	free(blocks);
 	return rc < 0 ? rc : 0;

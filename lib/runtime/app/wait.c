@@ -83,7 +83,7 @@ static int wait_until_done(struct dtss_app *app, struct app_waiter *waiter, stru
 		int rc = 0;
 
 		if (waiter->job != NULL && app->closing)
-			waiter->job->interrupted = 1;
+			waiter->job->base.interrupted = 1;
 		if (app->closed || (waiter->job != NULL && app->closing))
 			return app_fail(DTSS_E_CLOSED, "stopped waiting because the app is closing");
 		if (waiter->job != NULL && timeout_ms != 0 && call->has_read) {
@@ -135,13 +135,11 @@ static int wait_for_call(struct dtss_app *app, struct app_call *call, int timeou
 	return rc;
 }
 
-static int wait_for_job(struct dtss_app *app, dtss_task_id id, int timeout_ms, void **ret_result, size_t *ret_len)
+static int wait_in_thread(struct dtss_app *app, dtss_task_id id, int timeout_ms, void **ret_result, size_t *ret_len)
 {
 	struct app_call *call;
 	int rc;
 
-	if ((rc = app_check_id(id)) < 0 || (rc = app_check_timeout(timeout_ms, "timeout_ms")) < 0)
-		return rc;
 	call = app_call_new(app, DTSS_APP_FINISHED, id.v);
 	if (call == NULL)
 		return app_no_memory();
@@ -159,6 +157,78 @@ static int wait_for_job(struct dtss_app *app, dtss_task_id id, int timeout_ms, v
 	}
 	app_call_free(call);
 	return rc;
+}
+
+/* Returns the first failure, unless there is another error. */
+static int wait_in_thread_for_many(struct dtss_app *app, const dtss_task_id *ids, size_t count, int timeout_ms)
+{
+	const uint64_t deadline_ns = app_deadline_ns(timeout_ms);
+	struct hub_problem failure;
+	int outcome = 0;
+
+	for (size_t i = 0; i < count; i++) {
+		const uint64_t now_ns = dtss_now().mono_ns;
+		const uint64_t left_ms = deadline_ns > now_ns ? (deadline_ns - now_ns - 1) / NS_PER_MS + 1 : 0;
+		const int rc = wait_in_thread(app, ids[i], timeout_ms < 0 ? -1 : (int)left_ms, NULL, NULL);
+
+		if (rc < 0 && rc != DTSS_E_FAILED)
+			return rc;
+		if (outcome == 0)
+			outcome = app_keep_problem(rc, &failure);
+	}
+	return app_explain(app, outcome, &failure);
+}
+
+/* The result is that of the last job. */
+static int wait_durably(struct dtss_app *app, const dtss_task_id *ids, size_t count, int timeout_ms, void **ret_result,
+			size_t *ret_len)
+{
+	struct hub_job *job = app_calling_job(app);
+	const struct dtss_step_record *record = NULL;
+	struct hub_problem problem;
+	uint32_t state;
+	int rc = hub_job_await(job, app->hub, ids, count, timeout_ms, &problem);
+
+	for (size_t i = 0; i < count && rc == 0; i++)
+		rc = hub_job_outcome(job, ids[i].v, &record, &state, &problem);
+	if (rc < 0 || record == NULL)
+		return app_explain(app, rc, &problem);
+	return app_give_value(app_current_job(app), record, ret_result, ret_len);
+}
+
+static int wait_for_job(struct dtss_app *app, dtss_task_id id, int timeout_ms, void **ret_result, size_t *ret_len)
+{
+	int rc;
+
+	if ((rc = app_check_id(id)) < 0 || (rc = app_check_timeout(timeout_ms, "timeout_ms")) < 0)
+		return rc;
+	if (hub_job_suspends(app_calling_job(app)))
+		return wait_durably(app, &id, 1, timeout_ms, ret_result, ret_len);
+	return wait_in_thread(app, id, timeout_ms, ret_result, ret_len);
+}
+
+static int wait_for_many(struct dtss_app *app, const dtss_task_id *ids, size_t count, int timeout_ms)
+{
+	int rc = app_check_timeout(timeout_ms, "timeout_ms");
+
+	if (rc == 0 && count > DTSS_SUBMIT_MANY_MAX)
+		rc = app_fail(DTSS_E_TOO_BIG, "count is %zu; expected at most %d", count, DTSS_SUBMIT_MANY_MAX);
+	if (rc == 0 && count > 0)
+		rc = app_require(ids, "ids");
+	for (size_t i = 0; i < count && rc == 0; i++)
+		rc = app_check_id(ids[i]);
+	if (rc < 0)
+		return rc;
+	if (hub_job_suspends(app_calling_job(app)))
+		return wait_durably(app, ids, count, timeout_ms, NULL, NULL);
+	return wait_in_thread_for_many(app, ids, count, timeout_ms);
+}
+
+int dtss_app_wait_many(struct dtss_app *app, const dtss_task_id *ids, size_t count, int timeout_ms)
+{
+	const int rc = app_enter(app);
+
+	return rc < 0 ? rc : app_leave(app, wait_for_many(app, ids, count, timeout_ms));
 }
 
 int dtss_app_wait(struct dtss_app *app, dtss_task_id id, int timeout_ms)

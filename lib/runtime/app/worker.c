@@ -24,7 +24,20 @@ struct dtss_job *app_current_job(const struct dtss_app *app)
 
 static int app_shares_store(const struct dtss_app *a, const struct dtss_app *b)
 {
-	return a->address != NULL && b->address != NULL && strcmp(a->address, b->address) == 0;
+	return a == b || (a->address != NULL && b->address != NULL && strcmp(a->address, b->address) == 0);
+}
+
+/* A child that the handler has forked cannot use the job. */
+static int app_runs_job(void)
+{
+	return app_thread_job != NULL && !hub_is_inherited(app_thread_job->app->pid);
+}
+
+struct hub_job *app_calling_job(const struct dtss_app *app)
+{
+	struct dtss_job *job = app_thread_job;
+
+	return app_runs_job() && app_shares_store(job->app, app) ? &job->base : NULL;
 }
 
 struct dtss_submitter app_submitter(const struct dtss_app *app, uint64_t detach)
@@ -32,11 +45,26 @@ struct dtss_submitter app_submitter(const struct dtss_app *app, uint64_t detach)
 	const struct dtss_job *job = app_thread_job;
 	struct dtss_submitter submitter = { .detach = detach };
 
-	if (job != NULL && (job->app == app || app_shares_store(job->app, app))) {
+	if (job != NULL && app_shares_store(job->app, app)) {
 		submitter.task.v = job->base.work->task;
 		submitter.fence = job->base.work->fence;
 	}
 	return submitter;
+}
+
+int app_check_unrecorded(struct dtss_app *app, const char *what)
+{
+	struct hub_problem problem;
+
+	if (!app_runs_job())
+		return 0;
+	return app_explain(app, hub_job_check_unrecorded(&app_thread_job->base, what, &problem), &problem);
+}
+
+int app_recording_job(struct dtss_app *app, const char *what, struct hub_job **ret_job)
+{
+	*ret_job = app_calling_job(app);
+	return *ret_job != NULL ? 0 : app_check_unrecorded(app, what);
 }
 
 int app_job_note(struct dtss_job *job, int error)
@@ -62,7 +90,8 @@ const struct app_handler *app_handler_find(struct dtss_app *app, const char *nam
 	return app_handler_in(list, name);
 }
 
-int dtss_app_handle(struct dtss_app *app, const char *name, int (*handler)(struct dtss_job *job, void *ctx), void *ctx)
+static int app_handle(struct dtss_app *app, const char *name, int (*handler)(struct dtss_job *job, void *ctx),
+		      void *ctx, int is_durable)
 {
 	struct app_handler *added;
 	int rc;
@@ -76,6 +105,7 @@ int dtss_app_handle(struct dtss_app *app, const char *name, int (*handler)(struc
 		return app_leave(app, app_no_memory());
 	added->function = handler;
 	added->ctx = ctx;
+	added->is_durable = is_durable;
 	memcpy(added->name, name, strlen(name) + 1);
 	pthread_mutex_lock(&app->lock);
 	added->next = app->handlers;
@@ -87,6 +117,17 @@ int dtss_app_handle(struct dtss_app *app, const char *name, int (*handler)(struc
 	}
 	pthread_mutex_unlock(&app->lock);
 	return app_leave(app, rc);
+}
+
+int dtss_app_handle(struct dtss_app *app, const char *name, int (*handler)(struct dtss_job *job, void *ctx), void *ctx)
+{
+	return app_handle(app, name, handler, ctx, 0);
+}
+
+int dtss_app_handle_durable(struct dtss_app *app, const char *name, int (*handler)(struct dtss_job *job, void *ctx),
+			    void *ctx)
+{
+	return app_handle(app, name, handler, ctx, 1);
 }
 
 int app_offer(struct dtss_app *app)
@@ -219,7 +260,7 @@ static struct dtss_attempt_facts app_facts(const struct dtss_job *job, int statu
 					    .message = job->message,
 					    .delay_ms = job->delay_ms,
 					    .control = job->control,
-					    .is_interrupted = job->interrupted != 0 };
+					    .is_interrupted = job->base.interrupted != 0 };
 }
 
 static void app_call_handler(struct dtss_job *job, const struct app_handler *handler)
@@ -234,10 +275,11 @@ static void app_call_handler(struct dtss_job *job, const struct app_handler *han
 		_exit(status != 0);
 	/* After a timeout, the handler has only obeyed the request to stop. The cause of the outcome explains that. */
 	if (status != 0 && !job->failed && hub_stopping(job->app->hub, job->base.work->fence) != 2)
-		(void)snprintf(job->message, sizeof job->message, "the handler returned %d%s%.900s", status,
-			       errors != app_error_count() ? " after this error: " : "",
-			       errors != app_error_count() ? dtss_app_error() : "");
-	if (job->lacks_room && (status != 0 || job->failed) && !job->interrupted && job->control == DTSS_CONTROL_NONE)
+		app_describe_status("the handler", status, errors, job->message);
+	if (status == DTSS_E_FAILED && !job->failed && job->has_fatal_step)
+		job->control = DTSS_CONTROL_FATAL;
+	if (job->lacks_room && (status != 0 || job->failed) && !job->base.interrupted &&
+	    job->control == DTSS_CONTROL_NONE)
 		app_wait_for_room(job);
 	hub_job_report(&job->base, app_facts(job, status), job->result, job->result_len);
 }
@@ -262,7 +304,8 @@ static void app_run_job(struct dtss_app *app, struct hub_work *work)
 	hub_job_init(&job.base, app->hub, work);
 	if (handler != NULL && !app->closing) {
 		app_count_running(app, 1);
-		if (work->attempt <= WORKER_RENUMBER_MAX)
+		job.base.is_durable = handler->is_durable;
+		if (work->attempt <= WORKER_RENUMBER_MAX && !handler->is_durable) /* It would delay every resume. */
 			(void)dtss_job_attempt(&job);
 		app_call_handler(&job, handler);
 		app_count_running(app, -1);

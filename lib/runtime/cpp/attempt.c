@@ -34,7 +34,6 @@ static void cpp_call_handler(struct cpp_attempt *attempt)
 	cpp_scope_set(NULL);
 	cpp_set_task(thread, 0);
 	cpp_inputs_free(attempt);
-	cpp_claims_free(attempt);
 }
 
 void cpp_run(struct cpp_thread *thread, struct hub_work *work)
@@ -45,6 +44,7 @@ void cpp_run(struct cpp_thread *thread, struct hub_work *work)
 	struct dtss_task_spec *spec = NULL;
 
 	hub_job_init(&attempt.job, thread->node->hub, work);
+	attempt.job.marks_scopes = 1;
 	unstarted.is_declined = workers->has_handler != NULL && !workers->has_handler(thread->ctx, work->name);
 	if (unstarted.is_declined || thread->node->stopped ||
 	    dtss_spec_decode(work->spec, work->spec_len, dtss_mem_libc(), &spec) < 0) {
@@ -64,15 +64,6 @@ void cpp_run(struct cpp_thread *thread, struct hub_work *work)
 	hub_job_clear(&attempt.job);
 }
 
-/* Replaces the handler's decision with a failure, whose message is in text. */
-static void cpp_overrule(struct dtss_attempt_facts *facts, uint32_t control, const struct dtss_cpp_call *text)
-{
-	facts->exit_code = 1;
-	facts->control = control;
-	facts->delay_ms = 0;
-	facts->message = text->message;
-}
-
 void dtss_private_cpp_finish(struct dtss_cpp_attempt *view, const struct dtss_attempt_facts *given, const char *result,
 			     size_t result_len)
 {
@@ -90,19 +81,15 @@ void dtss_private_cpp_finish(struct dtss_cpp_attempt *view, const struct dtss_at
 	cut_text(text.message, sizeof text.message, facts.message != NULL ? facts.message : "");
 	facts.message = text.message[0] != '\0' ? text.message : NULL;
 	facts.cause = DTSS_CAUSE_EXIT;
-	if (attempt->repeated_step[0] != '\0') {
-		(void)cpp_fail_repeated_step(attempt, &text);
-		cpp_overrule(&facts, DTSS_CONTROL_FATAL, &text);
-	} else if (facts.exit_code == 0 && result_len > DTSS_RESULT_LEN_MAX) {
+	if (facts.exit_code == 0 && result_len > DTSS_RESULT_LEN_MAX) {
 		(void)cpp_fail(&text, DTSS_E_TOO_BIG,
 			       "the result could not be stored: it has %zu bytes; expected at most %d", result_len,
 			       DTSS_RESULT_LEN_MAX);
-		cpp_overrule(&facts, DTSS_CONTROL_NONE, &text);
-	} else if (attempt->has_unrecorded_step && facts.exit_code != 0 && facts.control == DTSS_CONTROL_NONE) {
-		facts.control = DTSS_CONTROL_FATAL; /* A retry would repeat the step's work. */
+		facts.exit_code = 1;
+		facts.message = text.message;
 	}
 	/* An interrupted handler may have returned early, even without a failure. attempt::number() counts its attempt. */
-	facts.is_interrupted = (facts.is_interrupted || attempt->interrupted) && attempt->node->stopped;
+	facts.is_interrupted = (facts.is_interrupted || attempt->job.interrupted) && attempt->node->stopped;
 	facts.is_aborted = facts.keeps_record = facts.is_interrupted;
 	attempt->node->running--;
 	hub_job_report(&attempt->job, facts, result, result_len);

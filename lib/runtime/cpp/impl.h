@@ -48,34 +48,20 @@ struct dtss_cpp_node {
 	int failure;                /* the error that has stopped the worker, or 0 */
 };
 
-/* The name of a step that is running or has succeeded in this attempt. */
-struct cpp_claim {
-	struct cpp_claim *next;
-	const struct cpp_claim *parent; /* of the enclosing step, or NULL */
-	char name[];
-};
-
 struct cpp_attempt {
 	struct dtss_cpp_attempt view; /* It must be the first member. */
 	struct hub_job job;
 	struct cpp_thread *thread;
 	struct dtss_cpp_node *node;
-	int interrupted;                /* 1: a stop has ended a wait of the handler's thread */
-	atomic_int has_unrecorded_step; /* 1: a step has run, but its value is too large */
-	char *payload;                  /* if it had references; otherwise NULL */
+	char *payload; /* if it had references; otherwise NULL */
 	char **inputs;
 	size_t *input_lens;
-	/* The job's lock protects the rest. */
-	struct cpp_claim *claims;
-	int is_unscoped;                           /* data 0.2: the names of recorded steps lack the enclosing ones */
-	char repeated_step[DTSS_NAME_LEN_MAX + 1]; /* a name that was used twice, or "" */
 };
 
 /* What the calling thread is doing. Each member may be NULL. */
 struct cpp_scope {
 	struct cpp_attempt *handler;  /* whose handler it runs */
 	struct cpp_attempt *stepping; /* whose step it runs, which any thread may do */
-	const struct cpp_claim *step; /* the innermost such step */
 	struct cpp_wait *wait;        /* its wait for a task */
 };
 
@@ -94,7 +80,11 @@ const struct cpp_scope *cpp_scope_get(void);
 void cpp_scope_set(const struct cpp_scope *scope);
 /* Returns the attempt whose handler the calling thread runs, if its task is in the store of node; otherwise NULL. */
 struct cpp_attempt *cpp_calling_attempt(const struct dtss_cpp_node *node);
-/* The same, if node itself runs that attempt. */
+/* Returns the job of that attempt, or NULL. */
+struct hub_job *cpp_calling_job(const struct dtss_cpp_node *node);
+/* Fails if the calling thread runs a durable handler outside a step, because it would repeat this request. */
+int cpp_check_unrecorded(const char *what, struct dtss_cpp_call *call);
+/* Like cpp_calling_attempt(), if node itself runs that attempt. */
 struct cpp_attempt *cpp_own_attempt(const struct dtss_cpp_node *node);
 /* For struct hub_limit, with a node as ctx: limits the requests that would delay a stop. */
 uint64_t cpp_request_limit_ms(void *ctx);
@@ -124,6 +114,10 @@ int cpp_fail(struct dtss_cpp_call *call, int error, const char *format, ...) __a
 int cpp_fail_about(struct dtss_cpp_call *call, int error, const char *subject);
 /* For the result of a function of the hub. It does nothing unless rc is an error. */
 int cpp_fail_request(struct dtss_cpp_call *call, int rc);
+/* For the result of a function of job.h. It does nothing unless rc is an error. */
+int cpp_fail_problem(struct dtss_cpp_call *call, int rc, const struct hub_problem *problem);
+/* The reverse: copies the call's error to the problem. */
+int cpp_keep_problem(const struct dtss_cpp_call *call, int rc, struct hub_problem *problem);
 void cpp_append(struct dtss_cpp_call *call, const char *format, ...) __attribute__((format(printf, 2, 3)));
 void cpp_describe_refusal(struct dtss_cpp_call *call, const struct dtss_answer *answer, uint32_t reason);
 /* Explains why a task has no result. It may read the task's failed dependency. */
@@ -156,7 +150,7 @@ void cpp_join_threads(struct dtss_cpp_node *node);
 /* Lets the threads start no further attempt, without ending anybody's wait. Waits up to stop_wait_ms for the outcomes. */
 void cpp_abandon(struct dtss_cpp_node *node);
 
-/* ---- attempt.c, input.c, step.c ---- */
+/* ---- attempt.c, input.c ---- */
 
 /* Runs one attempt in the calling thread and reports its outcome. Takes ownership of work. */
 void cpp_run(struct cpp_thread *thread, struct hub_work *work);
@@ -167,8 +161,5 @@ void cpp_run(struct cpp_thread *thread, struct hub_work *work);
 int cpp_inputs_load(struct cpp_attempt *attempt, struct dtss_attempt_facts *ret_failure,
 		    struct dtss_cpp_call *ret_text);
 void cpp_inputs_free(struct cpp_attempt *attempt);
-/* Describes the error of attempt->repeated_step. */
-int cpp_fail_repeated_step(const struct cpp_attempt *attempt, struct dtss_cpp_call *call);
-void cpp_claims_free(struct cpp_attempt *attempt);
 
 #endif

@@ -193,7 +193,7 @@ int cpp_inputs_load(struct cpp_attempt *attempt, struct dtss_attempt_facts *ret_
 	if (rc == DTSS_E_NOT_FOUND || rc == DTSS_E_STATE || rc == DTSS_E_DENIED || rc == DTSS_E_TOO_BIG)
 		ret_failure->control = DTSS_CONTROL_FATAL;
 	else if (rc < 0) /* The task is not at fault. */
-		attempt->job.saw_outage = 1;
+		attempt->job.outages++;
 	return rc;
 }
 

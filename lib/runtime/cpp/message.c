@@ -50,6 +50,24 @@ int cpp_fail_request(struct dtss_cpp_call *call, int rc)
 	return rc;
 }
 
+int cpp_fail_problem(struct dtss_cpp_call *call, int rc, const struct hub_problem *problem)
+{
+	if (rc < 0) {
+		(void)cpp_fail(call, rc, "%s", problem->message[0] != '\0' ? problem->message : dtss_strerror(rc));
+		call->reason = problem->reason;
+	}
+	return rc;
+}
+
+int cpp_keep_problem(const struct dtss_cpp_call *call, int rc, struct hub_problem *problem)
+{
+	if (rc < 0) {
+		(void)hub_problem_set(problem, rc, "%s", call->message);
+		problem->reason = (uint32_t)call->reason;
+	}
+	return rc;
+}
+
 /* Returns 1 if the text of a problem is a sentence, which cannot follow the word "expected". */
 static int refusal_is_sentence(int error, const char *field)
 {

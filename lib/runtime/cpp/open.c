@@ -83,7 +83,7 @@ static int cpp_open_hub(struct dtss_cpp_node *node, const char *location, struct
 	}
 	caller = cpp_calling_attempt(node);
 	if (caller != NULL && caller->node->stopped) /* The limit has ended the wait for the scheduler. */
-		caller->job.saw_outage = 1;
+		caller->job.outages++;
 	(void)cpp_fail(call, rc, "%s", message[0] != '\0' ? message : dtss_strerror(rc));
 	if (reason != DTSS_REASON_NONE)
 		call->reason = reason;

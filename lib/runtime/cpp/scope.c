@@ -29,7 +29,7 @@ const struct cpp_scope *cpp_scope_get(void)
 	return scope != NULL ? scope : &empty;
 }
 
-/* Without a scope, a nested step would be stored under another name, so a failure here must not go unnoticed. */
+/* Without a scope, a durable handler would repeat its submissions, so a failure here must not go unnoticed. */
 void cpp_scope_set(const struct cpp_scope *scope)
 {
 	const int is_set = scope_is_available() && pthread_setspecific(scope_key, scope) == 0;
@@ -52,6 +52,23 @@ struct cpp_attempt *cpp_calling_attempt(const struct dtss_cpp_node *node)
 	struct cpp_attempt *attempt = cpp_scope_get()->handler;
 
 	return scope_shares_store(attempt, node) ? attempt : NULL;
+}
+
+struct hub_job *cpp_calling_job(const struct dtss_cpp_node *node)
+{
+	struct cpp_attempt *attempt = cpp_calling_attempt(node);
+
+	return attempt != NULL ? &attempt->job : NULL;
+}
+
+int cpp_check_unrecorded(const char *what, struct dtss_cpp_call *call)
+{
+	struct cpp_attempt *attempt = cpp_scope_get()->handler;
+	struct hub_problem problem;
+
+	if (attempt == NULL || hub_is_inherited(attempt->node->pid))
+		return 0;
+	return cpp_fail_problem(call, hub_job_check_unrecorded(&attempt->job, what, &problem), &problem);
 }
 
 struct cpp_attempt *cpp_own_attempt(const struct dtss_cpp_node *node)

@@ -10,8 +10,9 @@
 struct cpp_request {
 	struct hub *hub;
 	struct dtss_cpp_call *call;
-	struct cpp_task *task;     /* receives the response to a DTSS_REQUEST_GET; or NULL */
-	struct hub_follow *follow; /* chooses the requests; or NULL */
+	struct cpp_task *task;           /* receives the response to a DTSS_REQUEST_GET; or NULL */
+	struct hub_follow *follow;       /* chooses the requests; or NULL */
+	struct dtss_send_result *stored; /* receives the task of a DTSS_REQUEST_SUBMIT or DTSS_REQUEST_SEND; or NULL */
 };
 
 static void cpp_keep_answer(struct hub_ask *ask, const struct dtss_answer *answer)
@@ -30,6 +31,10 @@ static void cpp_keep_answer(struct hub_ask *ask, const struct dtss_answer *answe
 							    0;
 		(void)snprintf(task->name, sizeof task->name, "%s", view->spec->name != NULL ? view->spec->name : "");
 	}
+	if (request->stored != NULL && answer->type == DTSS_REQUEST_SEND)
+		*request->stored = answer->u.send;
+	else if (request->stored != NULL)
+		request->stored->task = answer->u.submit.ids[0];
 	if (request->call->on_answer != NULL)
 		request->call->on_answer(request->call->ctx, answer, request->hub->node);
 }
@@ -47,10 +52,9 @@ static int cpp_asked(const struct hub_ask *ask, int rc, struct dtss_cpp_call *ca
 	return rc < 0 && ask->reason == DTSS_REASON_NONE ? cpp_fail_about(call, rc, "") : rc;
 }
 
-static int cpp_send(struct dtss_cpp_node *node, const struct dtss_request *sent, struct cpp_task *ret_task,
-		    struct dtss_cpp_call *call)
+static int cpp_request_run(struct cpp_request request, const struct dtss_request *sent)
 {
-	struct cpp_request request = { node->hub, call, ret_task, NULL };
+	struct dtss_cpp_call *call = request.call;
 	struct hub_warnings *warnings = NULL;
 	struct hub_ask ask = { .request = *sent,
 			       .keep = cpp_keep_answer,
@@ -58,12 +62,18 @@ static int cpp_send(struct dtss_cpp_node *node, const struct dtss_request *sent,
 			       .out = &call->conflict,
 			       .warnings = call->on_warning != NULL ? &warnings : NULL,
 			       .owner = &request };
-	const int rc = hub_ask(node->hub, &ask, sent->type);
+	const int rc = hub_ask(request.hub, &ask, sent->type);
 
 	for (size_t i = 0; rc == 0 && warnings != NULL && i < warnings->count; i++)
 		call->on_warning(call->ctx, &warnings->all[i]);
 	hub_warnings_free(warnings);
 	return cpp_asked(&ask, rc, call);
+}
+
+static int cpp_send(struct dtss_cpp_node *node, const struct dtss_request *sent, struct cpp_task *ret_task,
+		    struct dtss_cpp_call *call)
+{
+	return cpp_request_run((struct cpp_request){ .hub = node->hub, .call = call, .task = ret_task }, sent);
 }
 
 int dtss_private_cpp_ask(struct dtss_cpp_node *node, const struct dtss_request *request, struct dtss_cpp_call *call)
@@ -75,10 +85,13 @@ int dtss_private_cpp_ask(struct dtss_cpp_node *node, const struct dtss_request *
 		return rc;
 	if (size_import(&copy, sizeof copy, request) < 0)
 		return cpp_fail_about(call, DTSS_E_INVALID, "request");
+	if ((copy.type == DTSS_REQUEST_SUBMIT || copy.type == DTSS_REQUEST_SEND) && copy.submitter.step == NULL &&
+	    cpp_check_unrecorded("a submission or a message through ask()", call) < 0)
+		return DTSS_E_STATE;
 	return cpp_leave(node, cpp_send(node, &copy, NULL, call));
 }
 
-/* ---- submitting ---- */
+/* ---- submitting and sending ---- */
 
 static int cpp_compare_ids(const void *a, const void *b)
 {
@@ -119,27 +132,89 @@ static void cpp_explain_conflict(struct dtss_cpp_node *node, const struct dtss_t
 		       spec->key != NULL ? spec->key : "", call->conflict, difference, dtss_strerror(DTSS_E_CONFLICT));
 }
 
-int dtss_private_cpp_submit(struct dtss_cpp_node *node, const struct dtss_task_spec *spec, const uint64_t *inputs,
-			    size_t input_count, int detach, struct dtss_cpp_call *call)
+/* Returns 1 and a copy that has all fields if the specification is valid. */
+static int cpp_import_spec(const struct dtss_task_spec *spec, struct dtss_task_spec *ret_copy)
 {
-	struct dtss_request request = { .type = DTSS_REQUEST_SUBMIT, .u.submit = { spec, 1 } };
-	const struct cpp_attempt *caller;
+	struct dtss_problem problem;
+
+	return dtss_spec_check(spec, &problem) == 0 && size_import(ret_copy, sizeof *ret_copy, spec) == 0;
+}
+
+/* A submission or a message. */
+struct cpp_effect {
+	struct dtss_cpp_node *node;
+	struct dtss_cpp_call *call;
+	struct dtss_request request;
+	struct dtss_send_result stored;
+};
+
+/* For struct hub_effect. */
+static int cpp_effect_request(void *ctx, const char *step, struct hub_problem *problem)
+{
+	struct cpp_effect *effect = ctx;
+	struct dtss_cpp_call *call = effect->call;
+	struct dtss_submitter *submitter = &effect->request.submitter;
+	const struct cpp_attempt *caller = cpp_calling_attempt(effect->node);
+	const struct cpp_request request = { .hub = effect->node->hub, .call = call, .stored = &effect->stored };
+	int rc;
+
+	if (caller != NULL) {
+		submitter->task.v = caller->view.task;
+		submitter->fence = caller->view.fence;
+		submitter->step = step;
+	}
+	rc = cpp_request_run(request, &effect->request);
+	if (rc < 0 && call->reason == DTSS_REASON_SUBMITS_ITSELF)
+		cpp_append(call, "; to run it again, throw dtss::snooze or call attempt::snooze()");
+	if (rc == DTSS_E_CONFLICT && call->conflict != 0)
+		cpp_explain_conflict(effect->node, effect->request.u.submit.specs, call);
+	return rc < 0 ? cpp_keep_problem(call, rc, problem) : effect->stored.is_repeat != 0;
+}
+
+int dtss_private_cpp_submit(struct dtss_cpp_node *node, const struct dtss_task_spec *spec, const uint64_t *inputs,
+			    size_t input_count, int detach, uint64_t *ret_id, struct dtss_cpp_call *call)
+{
+	struct dtss_task_spec copy;
+	struct cpp_effect submit = { .call = call,
+				     .request = { .type = DTSS_REQUEST_SUBMIT, .u.submit = { spec, 1 } } };
+	const struct hub_effect effect = { cpp_effect_request, &submit, &submit.stored.task };
+	struct hub_problem problem;
+	struct hub_job *job;
 	int rc = cpp_enter(&node, call);
 
 	if (rc < 0 || (input_count > 0 && (rc = cpp_check_references(spec, inputs, input_count, call)) < 0))
 		return rc;
-	request.submitter.detach = detach != 0;
-	caller = cpp_calling_attempt(node);
-	if (caller != NULL) {
-		request.submitter.task.v = caller->view.task;
-		request.submitter.fence = caller->view.fence;
-	}
-	rc = cpp_send(node, &request, NULL, call);
-	if (rc < 0 && call->reason == DTSS_REASON_SUBMITS_ITSELF)
-		cpp_append(call, "; to run it again, throw dtss::snooze or call attempt::snooze()");
-	if (rc == DTSS_E_CONFLICT && call->conflict != 0)
-		cpp_explain_conflict(node, spec, call);
-	return cpp_leave(node, rc);
+	job = cpp_calling_job(node);
+	if (job == NULL && (rc = cpp_check_unrecorded("a submission to another store", call)) < 0)
+		return rc;
+	submit.node = node;
+	submit.request.submitter.detach = detach != 0;
+	if (job != NULL && cpp_import_spec(spec, &copy))
+		rc = hub_job_submit(job, &copy, 1, &effect, &problem);
+	else /* An invalid specification is refused in each run, so it needs no record. */
+		rc = cpp_effect_request(&submit, NULL, &problem);
+	*ret_id = submit.stored.task.v;
+	return cpp_leave(node, cpp_fail_problem(call, rc, &problem));
+}
+
+int dtss_private_cpp_send(struct dtss_cpp_node *node, const struct dtss_send *given, struct dtss_cpp_call *call)
+{
+	struct dtss_send message;
+	struct cpp_effect send = { .call = call, .request = { .type = DTSS_REQUEST_SEND, .u.send = &message } };
+	const struct hub_effect effect = { cpp_effect_request, &send, &send.stored.task };
+	struct hub_problem problem;
+	struct hub_job *job;
+	int rc = cpp_enter(&node, call);
+
+	if (rc < 0)
+		return rc;
+	if (size_import(&message, sizeof message, given) < 0)
+		return cpp_fail_about(call, DTSS_E_INVALID, "message");
+	job = cpp_calling_job(node);
+	if (job == NULL && (rc = cpp_check_unrecorded("a message to another store", call)) < 0)
+		return rc;
+	send.node = node;
+	return cpp_leave(node, cpp_fail_problem(call, hub_job_send(job, &message, &effect, &problem), &problem));
 }
 
 /* ---- reading ---- */
@@ -156,7 +231,7 @@ static int cpp_follow(struct dtss_cpp_node *node, uint64_t id, enum hub_goal goa
 		      struct dtss_cpp_call *call)
 {
 	struct hub_follow follow = { .task = id, .goal = goal, .stops_at_success = 1, .awaits_revival = 1 };
-	struct cpp_request request = { node->hub, call, ret_task, &follow };
+	struct cpp_request request = { node->hub, call, ret_task, &follow, NULL };
 	struct hub_ask ask = { .keep = cpp_keep_answer, .refused = cpp_keep_refusal, .owner = &request };
 	const int rc = hub_follow_ask(node->hub, &follow, &ask);
 

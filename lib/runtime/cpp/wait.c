@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MIT */
+#include <stdlib.h>
 #include <string.h>
+#include <dtss/private/inputs.h>
 #include "base/units.h"
 #include "runtime/cpp/impl.h"
 #include "runtime/deadlock.h"
@@ -148,25 +150,101 @@ static int cpp_wait_for(struct dtss_cpp_node *node, uint64_t task, struct cpp_ta
 		rc = cpp_wait_for_one(&wait, own);
 	cpp_scope_set(outer);
 	if (rc == DTSS_E_CLOSED && own != NULL)
-		own->interrupted = 1;
+		own->job.interrupted = 1;
 	return rc;
 }
 
-int dtss_private_cpp_wait(struct dtss_cpp_node *node, uint64_t task, struct dtss_cpp_call *call)
-{
-	const int rc = cpp_enter(&node, call);
-	struct cpp_task end;
+/* ---- waits that suspend a durable handler ---- */
 
-	return rc < 0 ? rc : cpp_leave(node, cpp_wait_for(node, task, &end, call));
+static int cpp_await(struct dtss_cpp_node *node, const uint64_t *tasks, size_t count, struct dtss_cpp_call *call)
+{
+	dtss_task_id *ids = calloc(count + 1, sizeof *ids);
+	struct hub_problem problem;
+	int rc;
+
+	if (ids == NULL)
+		return cpp_fail_about(call, DTSS_E_NOMEM, "");
+	for (size_t i = 0; i < count; i++)
+		ids[i].v = tasks[i];
+	rc = hub_job_await(cpp_calling_job(node), node->hub, ids, count, -1, &problem);
+	free(ids);
+	return cpp_fail_problem(call, rc, &problem);
 }
 
-int dtss_private_cpp_result(struct dtss_cpp_node *node, uint64_t task, struct dtss_cpp_call *call)
+static int cpp_awaited_state(struct dtss_cpp_node *node, uint64_t task, struct dtss_cpp_call *call)
 {
-	struct cpp_task end = { 0 };
+	const struct dtss_step_record *record;
+	struct hub_problem problem;
+	uint32_t state;
+	const int rc = hub_job_outcome(cpp_calling_job(node), task, &record, &state, &problem);
+
+	if (rc < 0 && rc != DTSS_E_FAILED)
+		return cpp_fail_problem(call, rc, &problem);
+	if (rc < 0 && call->on_value != NULL)
+		call->on_value(call->ctx, problem.message, strlen(problem.message));
+	return (int)state;
+}
+
+static int cpp_awaited_result(struct dtss_cpp_node *node, uint64_t task, struct dtss_cpp_call *call)
+{
+	const struct dtss_step_record *record;
+	struct hub_problem problem;
+	uint32_t state;
+	char *result;
+	size_t len;
+	int rc = hub_job_outcome(cpp_calling_job(node), task, &record, &state, &problem);
+
+	if (rc == DTSS_E_FAILED)
+		return cpp_fail(call, DTSS_E_STATE, "%s", problem.message);
+	if (rc < 0)
+		return cpp_fail_problem(call, rc, &problem);
+	len = record->value_len;
+	result = calloc(len + 1, 1);
+	if (result == NULL || inputs_remove_zones(memcpy(result, record->value, len), &len) < 0)
+		rc = cpp_fail_about(call, DTSS_E_NOMEM, "");
+	else if (call->on_value != NULL)
+		call->on_value(call->ctx, result, len);
+	free(result);
+	return rc;
+}
+
+/* ---- both kinds ---- */
+
+int dtss_private_cpp_wait(struct dtss_cpp_node *node, uint64_t task, struct dtss_cpp_call *call)
+{
+	int rc = cpp_enter(&node, call);
+	struct cpp_task end;
+
+	if (rc < 0)
+		return rc;
+	if (!hub_job_suspends(cpp_calling_job(node)))
+		return cpp_leave(node, cpp_wait_for(node, task, &end, call));
+	rc = cpp_await(node, &task, 1, call);
+	return cpp_leave(node, rc < 0 ? rc : cpp_awaited_state(node, task, call));
+}
+
+int dtss_private_cpp_results(struct dtss_cpp_node *node, const uint64_t *tasks, size_t count,
+			     struct dtss_cpp_call *call)
+{
+	struct cpp_task end = { 0 }, failed = { 0 };
 	int rc = cpp_enter(&node, call);
 
 	if (rc < 0)
 		return rc;
-	rc = cpp_wait_for(node, task, &end, call);
-	return cpp_leave(node, rc < 0 ? rc : cpp_result_of(node, &end, call));
+	if (hub_job_suspends(cpp_calling_job(node))) {
+		rc = cpp_await(node, tasks, count, call);
+		for (size_t i = 0; i < count && rc == 0; i++)
+			rc = cpp_awaited_result(node, tasks[i], call);
+		return cpp_leave(node, rc);
+	}
+	for (size_t i = 0; i < count && rc == 0; i++) {
+		rc = cpp_wait_for(node, tasks[i], &end, call);
+		if (rc < 0 || failed.task.id != 0)
+			continue;
+		if (end.task.state == DTSS_TASK_SUCCEEDED)
+			rc = cpp_read_result(node, end.task.id, call);
+		else
+			failed = end;
+	}
+	return cpp_leave(node, rc == 0 && failed.task.id != 0 ? cpp_fail_unsuccessful(node, &failed, call) : rc);
 }

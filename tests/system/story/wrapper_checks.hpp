@@ -116,7 +116,7 @@ inline void large_step(dtss::node &jobs, const std::string &)
 	jobs.work(1, [](dtss::attempt &a) {
 		a.step(std::string(240, 'n'), [] {
 			std::cout << "charged\n";
-			return std::string(5000, 'x');
+			return std::string(DTSS_JOB_STEP_LEN_MAX + 1, 'x');
 		});
 	});
 	const std::string error = jobs.wait(jobs.submit(with_attempts(3))).detail;

@@ -260,7 +260,7 @@ static int make_mistakes(struct dtss_job *job, void *ctx)
 	INVALID(dtss_job_record(job, "", NULL, 0), "step");
 	INVALID(dtss_job_record(job, text_of_length(DTSS_NAME_LEN_MAX + 1), NULL, 0), "step");
 	INVALID(dtss_job_record(job, "step", NULL, 1), "value");
-	TOO_BIG(dtss_job_record(job, "step", big, DTSS_STEP_VALUE_LEN_MAX + 1), "value");
+	TOO_BIG(dtss_job_record(job, "step", big, DTSS_JOB_STEP_LEN_MAX + 1), "value");
 	SUCCEEDS(dtss_job_recall(job, "step", NULL, NULL));
 	SUCCEEDS(dtss_job_record(job, "step", NULL, 0));
 	RETURNS(dtss_job_record(job, "step", NULL, 0), DTSS_E_STATE, "step");

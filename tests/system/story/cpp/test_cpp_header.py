@@ -4,10 +4,10 @@ import subprocess
 from pathlib import Path
 
 
-def compile_main(body):
+def compile_main(body, flags=""):
     Path("main.cpp").write_text(f"#include <dtss.hpp>\n#include <iostream>\nint main() {{ {body} }}\n")
-    return subprocess.run("c++ -std=c++11 main.cpp $(pkg-config --cflags --libs libdtss) -o main", shell=True,
-                          capture_output=True, text=True, check=False)
+    return subprocess.run(f"c++ -std=c++11 {flags} main.cpp $(pkg-config --cflags --libs libdtss) -o main",
+                          shell=True, capture_output=True, text=True, check=False)
 
 
 def first_error(body):
@@ -25,6 +25,21 @@ def test_one_id_in_braces_is_refused():
     assert "omit the braces" in first_error('std::uint64_t id = 7; dtss::task("t").input({ id });')
 
 
-def test_a_step_without_a_value_is_explained():
-    error = first_error('dtss::open(":memory:").work(1, [](dtss::attempt &a) { a.step("x", [] {}); });')
-    assert "a step must return a string" in error
+def test_a_durable_handler_needs_no_exceptions():
+    compiler = compile_main("""
+        dtss::problem error;
+        dtss::node jobs = dtss::open(":memory:", dtss::options(), error);
+        jobs.work(1, dtss::durable([](dtss::attempt &a) {
+            dtss::problem failure, why;
+            a.step("charge", [&] { a.fail("declined"); }, failure);
+            a.sleep(std::chrono::milliseconds(10), why);
+            return failure.text;
+        }));
+        std::cout << jobs.result(jobs.submit(dtss::task("flow"), error), error);""", "-fno-exceptions -fno-rtti")
+    assert compiler.returncode == 0, compiler.stderr
+    assert subprocess.check_output(["./main"], text=True) == 'step "charge" failed: declined'
+
+
+def test_durable_handlers():
+    subprocess.run(f"c++ -std=c++11 -Wall -Wextra -Werror {Path(__file__).with_name('durable.cpp')} "
+                   "$(pkg-config --cflags --libs libdtss-app) -pthread -o durable && ./durable", shell=True, check=True)
