@@ -278,7 +278,8 @@ static void whole_life(struct bridge *b)
 		ck_assert_int_eq(dtss_node_record(p.node, bridge_now(b), work.fence, "s", "x", 1), 0);
 	ck_assert_int_eq(dtss_node_result(p.node, bridge_now(b), work.fence, "42", 2), 0);
 	ck_assert_int_eq(finish(&p, &work), 0);
-	ck_assert_uint_le(b->ns, UINT64_C(1100000000)); /* nobody waits for a heartbeat or a lease */
+	/* Nobody waits for a heartbeat or a lease. In pieces, each byte of the assignment takes a millisecond. */
+	ck_assert_uint_le(b->ns, b->piece == 1 ? UINT64_C(1110000000) : UINT64_C(1100000000));
 	bridge_leave(&p);
 	if (!b->lead)
 		bridge_start(b);
