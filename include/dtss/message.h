@@ -83,8 +83,8 @@ struct dtss_message_assign {
 	uint64_t incarnation; /* of the worker that is meant */
 	uint64_t lease_ms;
 	uint32_t attempt;
-	uint32_t history; /* enum dtss_steps_history; 0 unless the worker has the tag "dtss:10" */
-	const void *spec; /* dtss_spec_encode() */
+	uint32_t reserved; /* 0, except for DTSS_ASSIGN_HISTORY() */
+	const void *spec;  /* dtss_spec_encode() */
 	size_t spec_len;
 	uint64_t heartbeat; /* the newest of that worker when lease_ms was left: the agent counts from when it sent that
 	                       one, however long this was under way. 0: from receipt */
@@ -92,6 +92,12 @@ struct dtss_message_assign {
 	/* Only for a worker with the tag "dtss:7". 1: if the worker declines the task, another one gets it. */
 	uint64_t has_alternative;
 };
+
+/*
+ * The enum dtss_steps_history of an assignment; 0 unless the worker has the tag "dtss:10".
+ * The value is here because a message cannot grow.
+ */
+#define DTSS_ASSIGN_HISTORY(assign) ((assign)->reserved)
 
 struct dtss_message_stop {
 	dtss_task_id task;

@@ -115,7 +115,7 @@ static void agent_assign_fill(const struct dtss_agent *a, struct agent_attempt *
 	t->attempt = m->attempt;
 	t->epoch = m->epoch;
 	t->has_alternative = m->has_alternative == 1;
-	t->history = (uint8_t)m->history;
+	t->history = (uint8_t)DTSS_ASSIGN_HISTORY(m);
 	t->covered = (uint8_t)agent_members_cover(a);
 	t->assigned_ns = a->now.mono_ns;
 	t->timeout_ns = DTSS_NEVER;

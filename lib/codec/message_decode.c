@@ -173,10 +173,10 @@ static void message_get_assign(struct wire_in *in, struct dtss_message_assign *a
 	assign->spec = wire_take(in, assign->spec_len);
 	news = wire_get_news(in, ASSIGN_NEWS_TOKEN | ASSIGN_NEWS_ALTERNATIVE | ASSIGN_NEWS_NO_STEPS |
 					 ASSIGN_NEWS_CONTINUED);
-	assign->history = news & ASSIGN_NEWS_CONTINUED ? DTSS_HISTORY_CONTINUED : DTSS_HISTORY_COPY;
+	DTSS_ASSIGN_HISTORY(assign) = news & ASSIGN_NEWS_CONTINUED ? DTSS_HISTORY_CONTINUED : DTSS_HISTORY_COPY;
 	if (news & ASSIGN_NEWS_NO_STEPS) {
-		in->failed |= assign->history != DTSS_HISTORY_COPY;
-		assign->history = DTSS_HISTORY_NONE;
+		in->failed |= DTSS_ASSIGN_HISTORY(assign) != DTSS_HISTORY_COPY;
+		DTSS_ASSIGN_HISTORY(assign) = DTSS_HISTORY_NONE;
 	}
 	assign->has_alternative = (news & ASSIGN_NEWS_ALTERNATIVE) != 0;
 	if (news & ASSIGN_NEWS_TOKEN) {

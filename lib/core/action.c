@@ -80,7 +80,7 @@ static void action_fill_assign(struct dtss_sched *s, const struct task *t, const
 	m->spec = task_spec(t);
 	m->spec_len = t->spec_len;
 	m->has_alternative = (uint64_t)decline_has_alternative(s, t);
-	m->history = streams_history(s, t);
+	DTSS_ASSIGN_HISTORY(m) = streams_history(s, t);
 }
 
 static int action_rewrites_spec(const struct task *t)

@@ -166,9 +166,9 @@ START_TEST(an_assignment_has_its_history)
 	struct dtss_message sample = sample_assign(spec, sizeof spec);
 	struct dtss_message *message;
 
-	sample.u.assign.history = (uint32_t)_i;
+	DTSS_ASSIGN_HISTORY(&sample.u.assign) = (uint32_t)_i;
 	message = through_bytes(&sample);
-	ck_assert_uint_eq(message->u.assign.history, _i);
+	ck_assert_uint_eq(DTSS_ASSIGN_HISTORY(&message->u.assign), _i);
 	discard(message);
 }
 END_TEST

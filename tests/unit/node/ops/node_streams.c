@@ -75,7 +75,7 @@ static int record(uint32_t kind, size_t value_len)
 	const struct dtss_step_record step = {
 		.size = sizeof step, .name = name, .kind = kind, .value = value, .value_len = value_len
 	};
-	const size_t from = r.assign.history == DTSS_HISTORY_COPY ? 0 : steps_len;
+	const size_t from = DTSS_ASSIGN_HISTORY(&r.assign) == DTSS_HISTORY_COPY ? 0 : steps_len;
 	size_t end;
 	int rc;
 
@@ -183,12 +183,12 @@ static void reload(void)
 
 START_TEST(a_job_with_a_step_in_every_run_keeps_two_attempts)
 {
-	ck_assert_uint_eq(r.assign.history, DTSS_HISTORY_NONE);
+	ck_assert_uint_eq(DTSS_ASSIGN_HISTORY(&r.assign), DTSS_HISTORY_NONE);
 	for (int i = 0; i < DTSS_ATTEMPTS_MAX + 10; i++) {
 		ck_assert_int_eq(record(DTSS_STEP_ERROR, 10), 0);
 		print(0, "x");
 		resume();
-		ck_assert_uint_eq(r.assign.history, DTSS_HISTORY_CONTINUED);
+		ck_assert_uint_eq(DTSS_ASSIGN_HISTORY(&r.assign), DTSS_HISTORY_CONTINUED);
 	}
 	ck_assert_uint_eq(attempt_count(), 2);
 	expect_steps();
@@ -280,7 +280,7 @@ START_TEST(an_older_worker_starts_its_own_streams)
 	snooze();
 	r.knows = OLD_WORKER;
 	ck_assert(is_assigned());
-	ck_assert_uint_eq(r.assign.history, DTSS_HISTORY_COPY);
+	ck_assert_uint_eq(DTSS_ASSIGN_HISTORY(&r.assign), DTSS_HISTORY_COPY);
 	expect_steps();
 	ck_assert_int_eq(record(DTSS_STEP_VALUE, 10), 0);
 	print(0, "old ");
