@@ -64,7 +64,7 @@ def _sync_wrapper(step: Step) -> Callable[..., Any]:
         if attempt is None:
             return interruptible(step.function, *args, **kwargs)
         steps = attempt._steps or steps_of(attempt)
-        if not kwargs and (name := steps.take_next_recorded(step, args)):
+        if name := steps.take_recorded(step, args, kwargs):
             return _outcome(step, steps, name, steps.values[name])
         call = step.begin(attempt, steps, args, kwargs)
         if call.stored is None:
@@ -123,7 +123,7 @@ def _async_wrapper(step: Step) -> Callable[..., Any]:
         steps = attempt._steps or steps_of(attempt)
         branches, cause = _branches_of(steps), None
         # Nothing is awaited before the call has its name, so concurrent calls are numbered in order.
-        if not kwargs and (name := steps.take_next_recorded(step, args)):
+        if name := steps.take_recorded(step, args, kwargs):
             value = steps.values[name]
         elif (call := step.begin(attempt, steps, args, kwargs)).stored is not None:
             name, value = call.name, call.stored

@@ -94,7 +94,7 @@ class Steps:
         self.taken: Dict[str, str] = {}  # the full name of the call that uses each short name in this attempt
         self.callers: Dict[str, Tuple[Step, Any]] = {}  # the step and the object of each keyed call, by full name
         self.counts: Counter[str] = Counter()  # data 0.2: calls are counted by function name
-        self.outermost: Dict[Step, Series] = {}  # the series that take_next_recorded() may use
+        self.replayed: Dict[Step, Optional[Series]] = {}  # for take_recorded(); a step with a key has no series
         self.flat: Dict[str, None] = {}  # not yet replayed, in order
         self.inherited: Dict[str, Set[str]] = {}  # the short names of stored steps, by enclosing step
         self.numbers: Dict[str, List[int]] = {}  # the numbers in stored names, by the text before them
@@ -118,33 +118,59 @@ class Steps:
                 self.flat[name] = None
         for name in unnumbered:
             if name[0] != FULL and len(name.encode()) < SHORTENED_MIN:
-                scope, _, last = unquoted(name).rpartition("/")
+                scope, _, last = (unquoted(name) if "/" in name else name).rpartition("/")
                 self.inherited.setdefault(scope, set()).add(_label(last))
 
-    def take_next_recorded(self, step: Step, args: Tuple[Any, ...]) -> Optional[str]:
+    def take_recorded(self, step: Step, args: Tuple[Any, ...], kwargs: Dict[str, Any]) -> Optional[str]:
         """
-        Return the name of the record if a call outside other steps has the arguments of the step's next record.
+        Return the name of a call's record, or None if Step.begin() has to decide.
 
-        This is a shortcut for what Step.begin() does with the most common calls of a replay.
+        This is a shortcut for the most common calls of a replay: outside other steps, and with plain arguments.
         """
-        series, replay = self.outermost.get(step), self.replay
-        if series is None or replay.halt or self.uncommitted or enclosing_step.get()[0] is replay.attempt:
+        replay = self.replay
+        if step not in self.replayed or replay.halt or self.uncommitted or enclosing_step.get()[0] is replay.attempt:
             return None
-        if not (step.shape.takes_positional(len(args)) and (arguments := positional_digest(step.twin, args))):
+        if kwargs:
+            given = step.shape.by_name(args, kwargs)
+            values = None if given is None else tuple(given.values())
+        else:
+            values = args if step.shape.takes_positional(len(args)) else None
+        if values is None:
             return None
-        with self.naming:
-            name = series.take_matching(arguments)
+        if (series := self.replayed[step]) is None:
+            name = self._keyed_record(step, values, args, kwargs)
+        elif arguments := positional_digest(step.twin, values):
+            with self.naming:
+                name = series.take_matching(arguments)
+        else:
+            return None
         if name is not None:
             replay.used.add(name)
         return name
+
+    def _keyed_record(self, step: Step, values: Tuple[Any, ...], args: Tuple[Any, ...],
+                      kwargs: Dict[str, Any]) -> Optional[str]:
+        if len(values) < len(step.shape.names):  # The key may need a default.
+            return None
+        key = step.key_of(dict(zip(step.shape.names, values)), args, kwargs)
+        name, full = f"{step.name}{key}", f"{FULL}{step.identity}{key}"
+        value = self.values.get(name, b"")
+        is_special = name in self.replay.records or full in self.values or _packed.is_transactional_step(value)
+        if is_special or not value.endswith(_name_digest(full)):
+            return None
+        return name if self.callers.setdefault(full, (step, None))[0] is step else None
+
+    def allow_shortcut(self, step: Step) -> None:
+        """Let take_recorded() handle the further calls of a step, which has just replayed one outside other steps."""
+        is_method = "self" in step.shape.names or "cls" in step.shape.names
+        if not (self.flat or step.is_made_by_job or (step.key and is_method)):
+            self.replayed[step] = None if step.key else self.series[JOB.inner(step).full]
 
     def find_unkeyed(self, parent: Path, step: Step, arguments: Arguments) -> Tuple[Path, str]:
         """Return the path of the next call and the name of its record."""
         with self.naming:
             first, flat = parent.inner(step), _numbered(step.name, self.counts[step.name] + 1)
             series = self._series(first)
-            if parent is JOB and not (self.flat or step.is_made_by_job) and self.replay.inherited:
-                self.outermost[step] = series
             number = series.take_next() if flat in self.flat else series.take(arguments)
             if number is None:
                 raise self.refuse(f"step {first.short} was completed with other arguments in an earlier attempt, so "
@@ -341,7 +367,7 @@ class Steps:
 
 def _label(name: str) -> str:
     """Remove the number or the key."""
-    return re.split(r"[#\[]", name)[0]
+    return name.partition("[")[0].partition("#")[0]
 
 
 def _numbered(name: str, count: int) -> str:
@@ -430,7 +456,7 @@ class Step:
                 log.warning("dtss: %s", text)
         return None
 
-    def _key(self, values: Dict[str, Any], args: Tuple[Any, ...], kwargs: Dict[str, Any]) -> Optional[str]:
+    def key_of(self, values: Dict[str, Any], args: Tuple[Any, ...], kwargs: Dict[str, Any]) -> Optional[str]:
         if callable(self.key):
             parts = [self.key(*args, **kwargs)]
         elif isinstance(self.key, str):
@@ -440,7 +466,7 @@ class Step:
         else:
             return None
         opaque: List[Any] = []
-        text = describe(parts, opaque)
+        text = "[" + ",".join([describe(part, opaque) for part in parts]) + "]"
         if opaque:
             raise Error(f"step {self.name}: a value of type {type(opaque[0]).__name__} cannot be part of a key; "
                         "pass key= a function that returns a string or a number")
@@ -466,7 +492,7 @@ class Step:
         given, values = self._bind(args, kwargs)
         owner, parent = enclosing_step.get()
         parent = parent if owner is attempt else JOB
-        key, arguments = self._key(values, args, kwargs), Arguments.of(self.twin, given, self.shape.names)
+        key, arguments = self.key_of(values, args, kwargs), Arguments.of(self.twin, given, self.shape.names)
         group = parent.inner(self).full, arguments.digest
         if key is None:
             listed = list(values.values())
@@ -479,6 +505,8 @@ class Step:
             path, name = steps.find_keyed(parent, self, key, None if key_may_use_object else arguments.digest)
             call = Call(path, name, arguments.digest, steps.stored(name), None, group)
             self._check_caller(steps, path, values.get("self", values.get("cls")))
+        if call.stored is not None and parent is JOB and self not in steps.replayed:
+            steps.allow_shortcut(self)
         if call.stored is None:
             for orphan in steps.orphans(parent, path):
                 _report(attempt, f"an earlier attempt completed a step named {orphan} that this worker has not "
