@@ -227,7 +227,8 @@ void hub_schedule_entries_free(struct hub_schedule_entry *list);
 int hub_needs(struct hub *hub, uint64_t task, struct hub_work **ret_list);
 /*
  * Reads up to limit tasks in these states, starting after *cursor, and sets *cursor to the next page or to 0. Returns the
- * first task for each name and set of tags. Leaves out tasks that no Python worker could run, and those that have a start delay.
+ * first task for each name and set of tags. Leaves out tasks that no Python worker could run, and those that have a start delay
+ * or wait for a message.
  */
 int hub_list(struct hub *hub, uint32_t states, uint32_t limit, uint64_t *cursor, struct hub_work **ret_list);
 

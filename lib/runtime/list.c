@@ -76,8 +76,13 @@ static void keep_list(struct hub_ask *ask, const struct dtss_answer *answer)
 {
 	struct hub_found *found = ask->out;
 
-	for (size_t i = 0; i < answer->u.list.count; i++)
-		hub_list_add(found, answer->u.list.tasks[i]);
+	for (size_t i = 0; i < answer->u.list.count; i++) {
+		struct dtss_task_links links = { .size = sizeof links };
+
+		(void)dtss_node_answer_links(found->hub->node, i, &links); /* If that fails, the task has no reason. */
+		if (links.reason != DTSS_REASON_AWAITING_MESSAGE)
+			hub_list_add(found, answer->u.list.tasks[i]);
+	}
 	found->cursor = answer->u.list.next;
 }
 

@@ -637,7 +637,7 @@ class Queue:
         threads     number of threads that run jobs
         processes   number of child processes, each running one job; a synchronous task's timeout needs them
         prefetch    maximum number of short jobs to hold in advance; 0 turns prefetching off
-        until_idle  also return when no jobs are left
+        until_idle  also return when no jobs are left, apart from those that wait for a message
         queues      run only jobs of these queues (default: all queues)
         tags        also run jobs that require these tags
         max_jobs    replace a child process after this many jobs (default: no limit)

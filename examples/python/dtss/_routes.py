@@ -124,6 +124,8 @@ class Routes:
     def any_left(self) -> bool:
         """Whether a job that this worker can run is ready, running or waiting for a retry. If not, report the rest."""
         jobs, cursor = self.hub.list(UNFINISHED, 1, 0)  # The first job usually decides.
+        if cursor and not any(self.problem(job) is None for job in jobs):
+            jobs, cursor = self.hub.list(UNFINISHED, c.DTSS_LIST_MAX, 0)  # A later job may have woken the first one.
         while not any(self.problem(job) is None for job in jobs):
             if cursor == 0:
                 for job in jobs:

@@ -99,7 +99,7 @@ def _run(step: Step, steps: Steps, call: Call, function: Callable[[], Any]) -> A
                     continue
                 return _outcome(step, steps, call.name, steps.values[call.name], error)
             with _storing(steps):
-                name, value = step.pack(call, result)
+                name, value = step.pack(call, result, replay.is_durable)
                 value = steps.complete(call, before, name, value)
             return _outcome(step, steps, name, value)
 
@@ -172,7 +172,7 @@ async def _arun(step: Step, steps: Steps, call: Call, function: Callable[[], Awa
                     continue
                 return call.name, steps.values[call.name], error
             with _storing(steps):
-                name, value = step.pack(call, result)
+                name, value = step.pack(call, result, replay.is_durable)
                 if _step_django.has_django():
                     store = functools.partial(_in_django, steps.complete, call, before, name, value)
                 else:

@@ -343,7 +343,8 @@ class Steps:
     def complete(self, call: Call, before: _step_django.Marks, name: str, value: bytes) -> bytes:
         """Record a step now, or when the transactions that it has used commit."""
         _step_django.reject_manual(name)
-        marked = _packed.transactional_step(value) if len(value) < c.DTSS_JOB_STEP_LEN_MAX else value
+        has_room = len(value) < _limit_for(value, self.replay.is_durable)
+        marked = _packed.transactional_step(value) if has_room else value
         deferred = _step_django.Deferred(before, value, lambda: self.record(name, marked))
         if not deferred.hooks:
             return self.record(name, value)
@@ -507,7 +508,7 @@ class Step:
             self._check_caller(steps, path, values.get("self", values.get("cls")))
         if call.stored is not None and parent is JOB and self not in steps.replayed:
             steps.allow_shortcut(self)
-        if call.stored is None:
+        if call.stored is None and steps.replay.inherited:
             for orphan in steps.orphans(parent, path):
                 _report(attempt, f"an earlier attempt completed a step named {orphan} that this worker has not "
                                  f"defined; if it was renamed or moved, it runs again unless it has name={orphan!r}")
@@ -539,10 +540,10 @@ class Step:
             replay.stop_with(declined := _Declined(error))
             raise declined from None
 
-    def pack(self, call: Call, result: Any) -> Tuple[str, bytes]:
+    def pack(self, call: Call, result: Any, is_durable: bool) -> Tuple[str, bytes]:
         """Return the name and the value of the call's record, or raise Unstorable."""
         try:
-            return self._pack(call, result)
+            return self._pack(call, result, is_durable)
         except Unstorable as problem:
             if isinstance(problem, TooLarge):
                 fix = "return less, such as an ID"
@@ -552,7 +553,7 @@ class Step:
                 fix = "return its annotated type, or JSON"
             raise unrecorded(call.name, fix, problem) from None
 
-    def _pack(self, call: Call, result: Any) -> Tuple[str, bytes]:
+    def _pack(self, call: Call, result: Any, is_durable: bool) -> Tuple[str, bytes]:
         """A value that leaves no room for the digests needs the full name."""
         what, result = f"the result of step {call.name}", _numbers.scalars(result)
         try:
@@ -566,9 +567,15 @@ class Step:
             result = json.loads(json.dumps(data))
         if mark:
             value = mark + _to_value(result, what, c.DTSS_JOB_STEP_LEN_MAX - len(mark))
+        limit = _limit_for(value, is_durable)
         value += call.digest + _name_digest(call.path.full)
-        name = call.name if len(value) <= c.DTSS_JOB_STEP_LEN_MAX else fit(call.path.full)
-        return name, value[:c.DTSS_JOB_STEP_LEN_MAX]
+        return call.name if len(value) <= limit else fit(call.path.full), value[:limit]
+
+
+def _limit_for(value: bytes, is_durable: bool) -> int:
+    """A step that fits a scheduler of release 0.9 must not outgrow it, because it may run during an upgrade."""
+    is_small = len(value) <= c.DTSS_STEP_VALUE_LEN_MAX and not is_durable
+    return int(c.DTSS_STEP_VALUE_LEN_MAX if is_small else c.DTSS_JOB_STEP_LEN_MAX)
 
 
 def _to_value(result: Any, what: str, limit: int) -> bytes:

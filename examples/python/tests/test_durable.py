@@ -159,6 +159,36 @@ def test_a_suspension_is_not_logged_and_a_resumed_job_does_not_expire(memory, ca
     assert [each.getMessage() for each in caplog.records if "fail" in each.getMessage()] == []
 
 
+def test_a_worker_is_idle_while_its_jobs_wait_for_messages(any_store):
+    job = any_store.task(name="wait", durable=True)(lambda: dtss.receive("go", timeout=86400)).submit()
+    any_store.work(until_idle=True)
+    job.send("go", 1)
+    any_store.work(until_idle=True)
+    assert job.result(0) == 1
+
+
+def test_each_kind_of_call_is_replayed_and_checked(memory):
+    ran = []
+    plain = memory.step(name="plain")(lambda number, text="": ran.append(number) or [number, text])
+    keyed = memory.step(name="keyed", key="number")(lambda number, text: ran.append(number) or {"text": text})
+
+    @memory.task(name="job", durable=True)
+    def job(changes):
+        last = len(ran) if changes else 4
+        values = [plain(1), plain(2, "é"), plain(number=3), plain(last, text=""), keyed(5, "a"), keyed(6, text="b"),
+                  keyed(5, "c")]
+        dtss.sleep(0.001)
+        return values
+
+    same = job.submit(False)
+    memory.work(until_idle=True)
+    assert same.result() == [[1, ""], [2, "é"], [3, ""], [4, ""], {"text": "a"}, {"text": "b"}, {"text": "a"}]
+    assert ran == [1, 2, 3, 4, 5, 6] and not same.info().warnings
+    changed = job.submit(True)
+    memory.work(until_idle=True)
+    assert "step plain was completed with other arguments" in changed.info().error and len(ran) == 12
+
+
 @pytest.mark.parametrize("error, attempts", [(ConnectionError(), 3), (KeyError(), 1), (dtss.Fatal("no"), 1)])
 def test_the_retry_rules_of_a_job_apply_to_the_error_of_its_step(memory, error, attempts):
     calls = []
@@ -178,9 +208,10 @@ def test_the_steps_of_a_job_have_a_limit(memory):
 
     @memory.task(name="job", durable=True, retries=1)
     def job():
-        for number in range(9):
+        large(0)
+        dtss.sleep(0.001)
+        for number in range(1, 9):
             large(number)
-            dtss.sleep(0)
 
     handle = job.submit()
     memory.work(until_idle=True)
@@ -215,7 +246,7 @@ def test_a_wait_in_a_sqlalchemy_transaction_is_refused(memory, tmp_path):
     def job(statement):
         with engine.connect() as connection:
             connection.execute(sqlalchemy.text(statement))
-            dtss.sleep(0)
+            dtss.sleep(0.001)
 
     read, write = job.submit("SELECT * FROM t"), job.submit("INSERT INTO t VALUES (1)")
     memory.work(until_idle=True)

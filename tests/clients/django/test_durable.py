@@ -53,6 +53,33 @@ def test_a_message_commits_and_rolls_back_with_the_transaction(atomic_project):
     atomic_project.run(SCENARIO)
 
 
+def test_psycopg_sends_in_a_transaction_and_cannot_wait_in_one(project, postgres):
+    postgres.hold_application(project)
+    postgres.hold_store(project)
+    project.write("shop/tasks.py", TASKS)
+    project.run(f"""
+        import asyncio, psycopg
+
+        @q.task(name="careless", durable=True)
+        def careless(statement):
+            with psycopg.connect({postgres.conninfo!r}) as db:
+                db.execute(statement)
+                dtss.sleep(0.001)
+
+        async def submit_and_send():
+            async with await psycopg.AsyncConnection.connect({postgres.conninfo!r}) as db:
+                job = await approve.asubmit(tx=db)
+                await job.asend("email", "async", tx=db)
+            return job
+
+        job = asyncio.run(submit_and_send())
+        read, write = careless.submit("SELECT 1"), careless.submit("CREATE TABLE lost(x int)")
+        work()
+        assert (job.result(30), read.state) == ("async", "succeeded")
+        assert "cannot wait inside a database transaction" in write.info().error
+    """)
+
+
 @pytest.mark.parametrize("setting", ["on_commit", "inline"])
 def test_the_same_code_works_without_an_outbox(project, setting):
     project.configure(f"DTSS[{setting!r}] = True")
