@@ -171,6 +171,28 @@ START_TEST(an_old_store_gets_the_earlier_markers_with_the_first_batch)
 }
 END_TEST
 
+START_TEST(waits_and_messages_are_refused_beside_the_last_release)
+{
+	struct dtss_send send = { .size = sizeof send, .name = "go" };
+	struct dtss_wait wait = { .size = sizeof wait, .step = "receive", .message_name = "go" };
+	const struct dtss_request requests[] = { { sizeof requests[0], .type = DTSS_REQUEST_SEND, .u.send = &send },
+						 { sizeof requests[0], .type = DTSS_REQUEST_WAIT, .u.wait = &wait } };
+	struct dtss_work work;
+
+	write_unmarked_store();
+	start_beside_last_release();
+	ck_assert_int_eq(peer_submit(&p, a, "job", NULL), 0);
+	for (int i = 0; dtss_node_take(a->node, peers_now(&p), &work) != 1; i++) {
+		ck_assert_int_lt(i, 100);
+		peers_pass(&p, 10);
+	}
+	send.task = wait.task = work.task;
+	wait.fence = work.fence;
+	ck_assert_int_eq(node_call(a->node, peers_now(&p), &requests[_i], NULL), DTSS_E_UNSUPPORTED);
+	ck_assert(!mail_exists(a->node->sched, work.task));
+}
+END_TEST
+
 START_TEST(a_node_fails_beside_a_running_member_that_is_too_old)
 {
 	uint64_t epoch;
@@ -253,6 +275,7 @@ Suite *suite_unit_node_gate(void)
 	tcase_add_checked_fixture(other, setup, teardown);
 	tcase_add_test(other, a_new_cluster_does_not_wait);
 	tcase_add_test(other, an_old_store_gets_the_earlier_markers_with_the_first_batch);
+	tcase_add_loop_test(other, waits_and_messages_are_refused_beside_the_last_release, 0, 2);
 	tcase_add_test(other, a_node_fails_beside_a_running_member_that_is_too_old);
 	tcase_add_test(other, a_crashed_member_that_is_too_old_only_delays_the_start);
 	tcase_add_test(other, a_member_that_is_locked_out_does_not_stop_the_cluster);
