@@ -69,8 +69,8 @@ static int route_send(struct dtss_node *n, struct dtss_time now, struct node_req
 		return route_id(n, now, r, request, send.task);
 	if (send.task.v != 0 || node_mail_find_key(n, r, &send, &id) != DTSS_E_NOT_FOUND)
 		return 0;
-	place_find(n, now, r,
-		   request); /* A key names one task in all cells, so at most one of them takes the message. */
+	/* A key names one task in all cells, so at most one of them takes the message. */
+	place_find(n, now, r, request);
 	return 1;
 }
 

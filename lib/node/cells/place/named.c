@@ -5,7 +5,7 @@
 #include "core/driver.h"
 #include "node/kernel/warn.h"
 
-/* Finds a group or a schedule by its name, which does not say in which cell it is. */
+/* Finds a group, a schedule or the recipient of a message by a name, which does not say in which cell it is. */
 
 /*
  * The name exists nowhere only if every cell says so. A schedule that was added while a cell was down may exist twice, so a
@@ -41,10 +41,37 @@ static void named_responded(struct dtss_node *n, struct dtss_time now, struct no
 	cell_respond(n, r, part);
 }
 
+/* Returns 1 for a response that only the cell of the recipient gives. */
+static int named_has_recipient(const struct node_request *part)
+{
+	const int result = part->answer.result;
+
+	return result == 0 || result == DTSS_E_CONFLICT || part->reason == DTSS_REASON_TASK_FINISHED ||
+	       part->reason == DTSS_REASON_MAILBOX_FULL || part->reason == DTSS_REASON_CANNOT_WAIT;
+}
+
+/* Another cell may fail first, for example because its disk is full, while the recipient's cell stores the message. */
+static void named_sent(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct node_request *part)
+{
+	(void)now;
+	if (named_has_recipient(part)) {
+		cell_respond(n, r, part);
+		return;
+	}
+	if (r->cell.call->pending > 0)
+		return;
+	CELL_PARTS_EACH (other, r)
+		if (other->answer.result != DTSS_E_NOT_FOUND && part->answer.result != DTSS_E_UNKNOWN)
+			part = other;
+	cell_respond(n, r, part);
+}
+
 void place_find(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct dtss_request *request)
 {
+	cell_done *const done = request->type == DTSS_REQUEST_SEND ? named_sent : named_responded;
+
 	CELL_SET_EACH (cell, &n->cells->members) {
-		if (cell_ask(n, now, r, cell, request, CELL_ASK_LOCAL, named_responded) == NULL) {
+		if (cell_ask(n, now, r, cell, request, CELL_ASK_LOCAL, done) == NULL) {
 			node_answer(n, r,
 				    r->cell.call != NULL && r->cell.call->pending > 0 ? DTSS_E_UNKNOWN : DTSS_E_NOMEM,
 				    0);

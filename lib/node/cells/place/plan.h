@@ -147,7 +147,8 @@ int place_lookup_respond(struct dtss_node *n, struct dtss_time now, struct node_
 void place_split(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct place_plan *plan);
 
 /* --- named.c --- */
-/* Sends the request to every cell. The first response other than DTSS_E_NOT_FOUND counts. */
+/* Sends the request to every cell. The first response other than DTSS_E_NOT_FOUND counts, or for a SEND that of
+ * the recipient's cell. */
 void place_find(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct dtss_request *request);
 
 /* --- share.c --- */

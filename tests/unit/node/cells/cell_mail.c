@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Waits and messages that enter through another cell. */
 #include <check.h>
+#include "node/kernel/node.h"
 #include "support/cells/cell_net.h"
 
 Suite *suite_unit_cell_mail(void);
@@ -60,6 +61,15 @@ START_TEST(a_key_is_missing_only_if_every_cell_says_so)
 }
 END_TEST
 
+START_TEST(the_error_of_another_cell_does_not_hide_a_delivery)
+{
+	net.cells[1].node->quiet = 1; /* as with a full disk */
+	ck_assert_int_eq(send_through(0, (struct dtss_send){ .task_key = "order", .queue = "two" }), 0);
+	ck_assert_int_eq(send_through(0, (struct dtss_send){ .task_key = "other", .queue = "two" }), DTSS_E_NOSPC);
+	net.cells[1].node->quiet = 0;
+}
+END_TEST
+
 START_TEST(a_wait_goes_to_the_cell_of_its_job)
 {
 	struct dtss_wait wait = { .size = sizeof wait, .step = "r", .message_name = "go" };
@@ -86,6 +96,7 @@ Suite *suite_unit_cell_mail(void)
 	tcase_add_checked_fixture(tcase, setup, teardown);
 	tcase_add_loop_test(tcase, a_message_finds_its_job_by_id_and_by_key, 0, 3);
 	tcase_add_test(tcase, a_key_is_missing_only_if_every_cell_says_so);
+	tcase_add_test(tcase, the_error_of_another_cell_does_not_hide_a_delivery);
 	tcase_add_test(tcase, a_wait_goes_to_the_cell_of_its_job);
 	suite_add_tcase(suite, tcase);
 	return suite;
