@@ -10,6 +10,7 @@
 #include "dtssd/api/lease_text.h"
 #include "dtssd/auth/auth.h"
 #include "dtssd/http/relay.h"
+#include "dtssd/lease/journal.h"
 #include "dtssd/lease/records.h"
 #include "dtssd/lease/value.h"
 
@@ -267,6 +268,19 @@ static int input_fetch(struct delivery *d)
 	return 1;
 }
 
+/* Opening the journal of a prefetched attempt would report its start. */
+static void journal_prepare(const struct delivery *d, const struct dtss_answer *answer)
+{
+	const struct grant *g = *d->next;
+	struct journal *journal;
+	struct holding h;
+
+	if (g->is_prefetched || !leases_identity(d->x->server) || !proxy_find(d->x, g->task, g->fence, &h))
+		return;
+	if (h.is_live && proxy_open_journal(h.proxy, g->fence, &journal) == 0)
+		journal_preload(journal, answer->u.log.data, answer->u.log.len);
+}
+
 /* The steps only save the worker a request, so the lease lacks them after any error. */
 void delivery_take_steps(struct delivery *d, const struct dtss_answer *answer)
 {
@@ -275,6 +289,8 @@ void delivery_take_steps(struct delivery *d, const struct dtss_answer *answer)
 	if (answer->result == 0 && answer->u.log.len < FEW_STEPS_BYTES &&
 	    records_write(&d->steps, answer->u.log.data, answer->u.log.len, &used) == 0)
 		d->has_steps = used == answer->u.log.len && !d->steps.failed;
+	if (d->has_steps && answer->u.log.len > 0)
+		journal_prepare(d, answer);
 	delivery_run(d);
 }
 

@@ -3,7 +3,7 @@
 
 #include <stdlib.h>
 
-/* Beyond this, a journal that has grown is dropped after its call. That costs only time. */
+/* Beyond this, a journal is unloaded after each call. That costs only time. */
 #define JOURNALS_BYTES_MAX 134217728
 
 struct journal *journal_create(size_t *all_bytes, int is_empty)
@@ -32,6 +32,13 @@ void journal_unload(struct journal *j)
 	j->end = 0;
 	j->is_loaded = 0;
 	journal_count_bytes(j);
+}
+
+static void journal_limit_bytes(struct journal *j)
+{
+	journal_count_bytes(j);
+	if (*j->all_bytes > JOURNALS_BYTES_MAX)
+		journal_unload(j);
 }
 
 void journal_release(struct journal *j)
@@ -76,9 +83,7 @@ void journal_leave(struct journal_call *call)
 
 	call->journal = NULL;
 	j->first = call->next;
-	journal_count_bytes(j);
-	if (*j->all_bytes > JOURNALS_BYTES_MAX)
-		journal_unload(j);
+	journal_limit_bytes(j);
 	journal_dispatch(j);
 	journal_release(j);
 }
@@ -92,6 +97,34 @@ int journal_note(struct journal *j, const struct dtss_step_record *record, size_
 		rc = name_index_set(&j->messages, record->message_name, record->message_number);
 	j->end += len;
 	return rc;
+}
+
+int journal_note_bytes(struct journal *j, const void *bytes, size_t len, size_t *ret_used)
+{
+	struct dtss_step_record record = { .size = sizeof record };
+	size_t used;
+
+	for (*ret_used = 0; *ret_used < len; *ret_used += used) {
+		int rc = dtss_step_record_decode((const char *)bytes + *ret_used, len - *ret_used, &record, &used);
+
+		if (rc == 0)
+			rc = journal_note(j, &record, used);
+		if (rc != 0)
+			return rc == DTSS_E_AGAIN ? 0 : rc;
+	}
+	return 0;
+}
+
+void journal_preload(struct journal *j, const void *bytes, size_t len)
+{
+	size_t used;
+
+	if (j->is_loaded || j->first || j->end > 0)
+		return;
+	j->is_loaded = journal_note_bytes(j, bytes, len, &used) == 0 && used == len;
+	if (!j->is_loaded)
+		journal_unload(j);
+	journal_limit_bytes(j);
 }
 
 int journal_is_unsettled(const struct journal *j)

@@ -43,6 +43,10 @@ void journal_enter(struct journal *j, struct journal_call *call);
 void journal_leave(struct journal_call *call);
 /* Notes a record whose encoding has this length, at the end of the stream. Returns 0 or DTSS_E_NOMEM. */
 int journal_note(struct journal *j, const struct dtss_step_record *record, size_t len);
+/* Notes the whole records at the start of the bytes, and returns their length in ret_used. Returns 0 or the first error. */
+int journal_note_bytes(struct journal *j, const void *bytes, size_t len, size_t *ret_used);
+/* Loads a journal that no call has used yet from the whole stream, which saves the first call a read. Errors are harmless. */
+void journal_preload(struct journal *j, const void *bytes, size_t len);
 /* Forgets all records, so that the next call reads them again. */
 void journal_unload(struct journal *j);
 /* Returns 1 if an append may still be under way, so that no later run may continue the stream. It accepts NULL. */

@@ -335,25 +335,15 @@ static void call_proceed(struct journal_call *turn);
 /* Moves the whole records from c->unread to the journal. */
 static int call_note_records(struct steps_call *c)
 {
-	struct dtss_step_record record = { .size = sizeof record };
 	struct text rest = { 0 };
-	size_t at = 0, used;
-	int rc = 0;
+	size_t used;
+	const int rc = journal_note_bytes(c->turn.journal, c->unread.bytes, c->unread.len, &used);
 
-	while (rc == 0 && at < c->unread.len) {
-		rc = dtss_step_record_decode(c->unread.bytes + at, c->unread.len - at, &record, &used);
-		if (rc == 0) {
-			rc = journal_note(c->turn.journal, &record, used);
-			at += used;
-		}
-	}
-	if (rc == DTSS_E_AGAIN) {
-		text_add(&rest, c->unread.bytes + at, c->unread.len - at);
-		rc = rest.failed ? DTSS_E_NOMEM : 0;
-	}
+	if (used < c->unread.len)
+		text_add(&rest, c->unread.bytes + used, c->unread.len - used);
 	text_fini(&c->unread);
 	c->unread = rest;
-	return rc;
+	return rest.failed ? DTSS_E_NOMEM : rc;
 }
 
 static void load_answered(struct exchange *x, const struct dtss_answer *answer)

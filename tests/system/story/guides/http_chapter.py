@@ -57,8 +57,9 @@ def main() -> None:
     local = {"--slots 2": f"--slots 2 --listen {address}", "127.0.0.1:8080": address}
     tasks = next(block for block in blocks(source("guide/jobs.md")) if block.startswith("# tasks.py"))
     Path("tasks.py").write_text(re.sub(r"(?s)@q\.every.*", "", tasks).replace("jobs.db", f"dtss://{address}"))
-    readme = blocks((SOURCE / "examples/typescript/README.md").read_text())[0]
+    readme, durable, durable_test = blocks((SOURCE / "examples/typescript/README.md").read_text())[:3]
     Path("readme.mts").write_text(readme)
+    Path("durable.mts").write_text(durable + durable_test)
     with Terminal() as terminal:
         terminal.expect("export TZ=UTC LC_ALL=C XDG_STATE_HOME=$HOME/.local/state TMPDIR=$HOME")
         terminal.expect(mock_systemd.install())
@@ -68,8 +69,9 @@ def main() -> None:
         steps = [Step("dtss result --wait", then=PYTHON)]
         Reader({"": terminal}, steps, local).follow("http", omit=("A generated client",))
         terminal.expect_no_stored_warning()
-        terminal.expect("npx tsc --strict --skipLibCheck --module node16 readme.mts && node readme.mjs",
+        terminal.expect("npx tsc --strict --skipLibCheck --module node16 readme.mts durable.mts && node readme.mjs",
                         "hello, world\n")
+        terminal.expect("NO_COLOR=1 node durable.mjs", "{ draft: 'REPORT' }\npublished REPORT\n")
         for worker in WORKERS:
             check_worker(terminal, *worker)
 

@@ -80,6 +80,7 @@ def repeated_and_concurrent_requests_act_once_across_a_restart():
         send(server, task, value)
 
     def act(number):
+        server.send(f"{lease.path}/steps", {"steps": [{"name": f"s{number}", "value": number}]}).close()  # Its client leaves.
         lease.post("steps", steps=[{"name": f"s{number}", "value": number}] * 2)
         return number, lease.post("wait", step=f"#r{number}", message_name="m")["value"]
 
