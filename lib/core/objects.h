@@ -416,6 +416,7 @@ struct worker {
 	struct spare spare;
 	uint8_t has_release_7;  /* 1: it has that release's tag, and so can read has_alternative in an assignment */
 	uint8_t has_release_10; /* likewise for history */
+	uint8_t takes_leases;   /* 1: it stands for an HTTP or gRPC client */
 	struct health health;
 	struct worker_shape shape;
 	struct worker *lower, *higher, *prev, *next; /* in the roster */

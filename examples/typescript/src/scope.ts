@@ -19,10 +19,13 @@ export interface Scope {
   readonly step?: { prefix: string; counter: Counter };
 }
 
-export const currentScope = new AsyncLocalStorage<Scope>();
+export const currentScope = new AsyncLocalStorage<Scope | undefined>();
 /** The key of the scope in a Job. It is not enumerable, so that a log does not reveal the lease. */
 export const scopeOfJob = Symbol("scope");
 export type ScopedJob = Job & { readonly [scopeOfJob]?: Scope };
+
+/** Call the function without a scope. A pooled connection would otherwise keep the job that has opened it in memory. */
+export const outsideJobs = <T>(action: () => T): T => (currentScope.getStore() ? currentScope.run(undefined, action) : action());
 
 /** Return the scope of the running code if it belongs to the same job as `own`, which is the default. */
 export function scopeWithin<Own extends Scope | undefined>(own: Own): Scope | Own {

@@ -8,6 +8,7 @@ import type { TLSSocket } from "node:tls";
 import { urlToHttpOptions } from "node:url";
 import { addressesOf } from "./address.js";
 import { olderRelease, tooOld } from "./release.js";
+import { outsideJobs } from "./scope.js";
 import { stringify } from "./values.js";
 
 /** How long a request is repeated during an outage, by default. */
@@ -208,7 +209,7 @@ export class Transport {
     let creditBytes = Buffer.byteLength(body ?? "");
     const agent = creditBytes > POOLED_BYTES_MAX ? unpooled : target.agent;
     const options = { ...target, agent, method: body ? "POST" : "GET", path: prefix + path, headers };
-    const request = (target.protocol === "https:" ? https : http).request(options);
+    const request = outsideJobs(() => (target.protocol === "https:" ? https : http).request(options));
     const expire = () => request.destroy(new Error("no response in time"));
     const leftMs = Math.max(0, (call.deadline ?? Infinity) - performance.now());
     const extendOrExpire = () => {

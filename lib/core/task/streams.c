@@ -49,6 +49,17 @@ static int streams_can_continue(const struct task *t)
 	       !(flow_of(t) & (FLOW_SENSOR | FLOW_CONDITION | FLOW_PASSED));
 }
 
+/*
+ * Every release of an HTTP lease claims to have stored data, so that a repeated request finds its attempt. Such a job keeps an
+ * attempt for each snooze, which its handler may count, unless it has waited or has records in the new format.
+ */
+static int streams_worker_continues(const struct task *t)
+{
+	const struct worker *w = task_live(t)->worker;
+
+	return w->has_release_10 && (!w->takes_leases || task_kin(t)->links.streams.has_new_steps);
+}
+
 static int streams_gate_is_open(const struct dtss_sched *s)
 {
 	const void *data;
@@ -79,8 +90,8 @@ void streams_grant(struct dtss_sched *s, struct task *t)
 	before = &t->tries->at[index];
 	if (!streams_has_paused_with_data(before))
 		return;
-	continues = task_live(t)->worker->has_release_10 && !streams_is_continuation(t, index) &&
-		    streams_can_continue(t) && streams_gate_is_open(s);
+	continues = streams_worker_continues(t) && !streams_is_continuation(t, index) && streams_can_continue(t) &&
+		    streams_gate_is_open(s);
 	if (continues == streams_is_continuation(t, index + 1))
 		return;
 	if (continues)

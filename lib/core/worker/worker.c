@@ -71,6 +71,7 @@ static void worker_adopt(const struct dtss_sched *s, struct worker *w, const str
 	for (uint32_t i = 0; i < shape->tag_count; i++)
 		w->has_release_7 |= strcmp(shape->tags[i], DTSS_TAG_RELEASE "7") == 0;
 	w->has_release_10 = (uint8_t)text_listed(shape->tags, shape->tag_count, DTSS_TAG_RELEASE "10");
+	w->takes_leases = (uint8_t)text_listed(shape->tags, shape->tag_count, "dtss:leases");
 	w->entry.queues = shape->queues;
 	w->entry.tags = shape->tag_numbers;
 	w->entry.tag_count = (uint16_t)shape->tag_count;
