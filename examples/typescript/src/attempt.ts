@@ -95,6 +95,16 @@ function mayBeAwaitedLater<T>(promise: Promise<T>): Promise<T> {
   return promise;
 }
 
+/** These properties are not enumerable, so that a job can be logged or copied as data. */
+function addMethods(job: Job, scope: Scope): void {
+  Object.defineProperties(job, {
+    [scopeOfJob]: { value: scope },
+    step: { value: (name: string, body: () => unknown, options?: StepOptions) => step(scopeWithin(scope), name, body, options) },
+    sleep: { value: (...args: Parameters<Job["sleep"]>) => mayBeAwaitedLater(sleep(scopeWithin(scope), ...args)) },
+    receive: { value: (...args: Parameters<Job["receive"]>) => mayBeAwaitedLater(receive(scopeWithin(scope), ...args)) },
+  });
+}
+
 function failure(error: unknown): Outcome {
   const text = Buffer.from(inspect(error).replaceAll("\0", "\\0")).toString("utf8", 0, ERROR_BYTES_MAX);
   const cause = decisiveError(error);
@@ -157,14 +167,8 @@ export class Attempt {
       isOver: () => this.isOver(),
       transport: host.test?.transport,
     });
-    this.job = {
-      id, attempt, fence, queue, traceparent, dependencies,
-      get signal() { return readSignal(); },
-      step: (name: string, body: () => unknown, options?: StepOptions) => step(scopeWithin(scope), name, body, options) as never,
-      sleep: (duration, options) => mayBeAwaitedLater(sleep(scopeWithin(scope), duration, options)),
-      receive: (name, options) => mayBeAwaitedLater(receive(scopeWithin(scope), name, options)) as never,
-    };
-    Object.defineProperty(this.job, scopeOfJob, { value: scope });
+    this.job = { id, attempt, fence, queue, traceparent, dependencies, get signal() { return readSignal(); } } as Job;
+    addMethods(this.job, scope);
     if (token) Object.defineProperty(this.job, "token", { value: token }); // Logging a job must not reveal its token.
     this.expiresInMs = lease.expires_in_ms;
     this.timeoutAt = this.extendedAt + (lease.timeout_ms || Infinity);
@@ -188,7 +192,7 @@ export class Attempt {
       if (this.stopReason) throw new Stopped(this.stopReason); // It was stopped while it waited for its turn.
       checkInputs(this.args, this.lease.dependencies);
       const { scope } = this, returned = currentScope.run(scope, this.declaration.handler, this.args, this.job);
-      this.result = await (scope.isDurable ? Promise.race([returned, scope.run().suspension]) : returned);
+      this.result = await (scope.isDurable ? scope.run().supervise(returned) : returned);
       this.handlerEnd = "returned";
       if (this.steps) await this.steps.succeed();
       return this.stopReason && this.hasReadSignal ? this.interruption() : this.completion();

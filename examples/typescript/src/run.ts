@@ -48,9 +48,7 @@ const never = () => new Promise<never>(() => {});
 export class Run {
   readonly journal: Journal;
   readonly counter = new Counter();
-  /** This rejects with a Suspended when the run has nothing left to do. */
-  readonly suspension: Promise<never>;
-  private suspend!: (reason: Suspended) => void;
+  private suspend?: (reason: Suspended) => void;
   /** The positions of the recorded outcomes that the handler has not asked for yet. */
   private readonly unreplayed = new Map<string, number>();
   private turns?: Turns;
@@ -71,8 +69,6 @@ export class Run {
 
   constructor(readonly host: RunHost) {
     this.journal = new Journal((path, body) => this.request(path, body));
-    this.suspension = new Promise((_, reject) => (this.suspend = reject));
-    this.suspension.catch(() => undefined); // A handler that throws at once is never raced with it.
   }
 
   get isSuspended(): boolean {
@@ -84,9 +80,17 @@ export class Run {
     return this.unreplayed.keys().next().value;
   }
 
+  /** Return the outcome of a durable handler, or throw a Suspended when the run has nothing left to do. */
+  supervise(returned: unknown): Promise<unknown> {
+    return new Promise((resolve, reject) => {
+      this.suspend = reject;
+      void Promise.resolve(returned).then(resolve, reject).then(() => this.isSuspended && this.reportLateCode());
+    });
+  }
+
   /** Begin an operation. It continues once the records are there, and never after a suspension. */
   async enter(isNested = false): Promise<void> {
-    if (this.state === "suspended") return this.refuseLateCall();
+    if (this.isSuspended) this.reportLateCode();
     if (this.state !== "running" && !isNested) return never();
     if (!this.turns) await (this.loading ??= this.load());
     if (this.failure) throw this.failure;
@@ -275,7 +279,7 @@ export class Run {
 
   private endWithSuspension(): void {
     this.close("suspended");
-    this.suspend(new Suspended());
+    this.suspend?.(new Suspended());
   }
 
   private close(state: "ending" | "suspended"): void {
@@ -297,12 +301,10 @@ export class Run {
     clearTimeout(timer);
   }
 
-  private refuseLateCall(): Promise<never> {
-    if (!this.hasWarned) {
-      const problem = "it was suspended while its handler awaited something other than a step or a wait";
-      this.host.warn(`${problem}, so that branch cannot continue before the job resumes; move that code into job.step`);
-    }
+  private reportLateCode(): void {
+    if (this.hasWarned) return;
+    const problem = "it was suspended while its handler awaited something other than a step or a wait";
     this.hasWarned = true;
-    return never();
+    this.host.warn(`${problem}, so that branch cannot continue before the job resumes; move that code into job.step`);
   }
 }
