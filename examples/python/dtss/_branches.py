@@ -32,6 +32,7 @@ CANCELLED = "asyncio.CancelledError"  # the error type of an operation that the 
 POLL_S = 0.01  # how often the job is checked while it works outside its steps, or in other threads
 SETTLE_ROUNDS_MAX = 1000  # of the event loop; a branch may never stop yielding
 WORKING_S = 30.0  # A pending wait allows other branches this time for work outside steps.
+LATE_WAITS_MAX = c.DTSS_WAITS_MAX // 2  # The other half is kept for waits that cannot start late.
 UNWIND_S = 1.0  # for the branches of a suspended job to end
 
 _branches: ContextVar[Optional[Branches]] = ContextVar("dtss.branches", default=None)
@@ -45,6 +46,7 @@ class Turn:
         self.name, self.wait, self.number = name, wait, number
         self.future, self.task = asyncio.get_running_loop().create_future(), asyncio.current_task()
         self.is_pending = False  # The scheduler has said so since the last verdict.
+        self.is_registered = False  # The scheduler has said so in this run.
 
     def is_over(self) -> bool:
         return bool(self.future.done())
@@ -291,15 +293,17 @@ class Branches:
 
     def _next_to_ask(self) -> Optional[Turn]:
         """
-        Return a wait that is not known to be pending. Those for jobs come last, and only as many as the scheduler
-        allows: the job resumes when one of them ends, and then asks about the others.
+        Return a wait that is not known to be pending.
+
+        The scheduler allows few pending waits. So of those that may start late, only some are registered at a time.
+        The job resumes when one of them ends, and then asks about the others.
         """
-        unasked = [turn for turn in self._undecided if not turn.is_pending]
-        for turn in unasked:
-            if turn.wait is not None and (turn.wait.condition.timeout_ms is not None or not turn.wait.condition.jobs):
+        has_room = sum(turn.is_registered for turn in self._undecided) < LATE_WAITS_MAX
+        for turn in self._undecided:
+            may_start_late = turn.wait is not None and turn.wait.may_start_late
+            if not turn.is_pending and (has_room or turn.is_registered or not may_start_late):
                 return turn
-        has_room = len(self._undecided) - len(unasked) < c.DTSS_WAITS_MAX
-        return unasked[0] if unasked and has_room else None
+        return None
 
     async def _ask_next(self, context: Context) -> None:
         turn = self._next_to_ask()
@@ -308,7 +312,7 @@ class Branches:
         self._is_asking = True  # Until the branch has its verdict, no timer may cancel it.
         is_decided = await aside(context.copy().run, turn.wait.ask)
         del self._undecided[turn]
-        turn.is_pending = not is_decided
+        turn.is_pending = turn.is_registered = not is_decided
         if is_decided:  # A job that always finds a message never suspends, so the other waits are asked again.
             for other in self._undecided:
                 other.is_pending = False

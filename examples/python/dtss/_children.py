@@ -53,7 +53,7 @@ class JobsWait(Wait):
     def __init__(self, replay: Replay, jobs: Sequence[Job[Any]], timeout: Optional[int]) -> None:
         self._jobs, ids = jobs, tuple(dict.fromkeys(job.id for job in jobs))
         name = replay.next_name("#jobs/" + _requests.digest([repr(ids).encode()]))
-        super().__init__(replay, name, Condition(timeout, jobs=ids))
+        super().__init__(replay, name, Condition(timeout, jobs=ids), may_start_late=timeout is None)
 
     def ask(self) -> bool:
         while (verdict := self.replay.ask(self.name, self.condition)) == c.DTSS_VERDICT_JOBS_ENDED:

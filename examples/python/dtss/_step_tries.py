@@ -111,7 +111,8 @@ class Tries:
         if not is_in_job or replay.transactions.is_open():
             return None
         seconds = self._backoff_s() if self._pause_s is None else self._pause_s
-        return Wait(replay, self._name("backoff", self._failures), Condition(milliseconds("backoff=", seconds)))
+        condition = Condition(milliseconds("backoff=", seconds))
+        return Wait(replay, self._name("backoff", self._failures), condition, may_start_late=True)
 
     def pause(self) -> None:
         """Wait before the next try."""

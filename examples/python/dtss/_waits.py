@@ -24,8 +24,9 @@ THREADS_IDLE_S = 0.05  # A pool's thread that starts no step within this time ha
 class Wait:
     """One wait of a durable job. It is decided once its name has a record."""
 
-    def __init__(self, replay: Replay, name: str, condition: Condition) -> None:
-        self.replay, self.name, self.condition = replay, name, condition
+    def __init__(self, replay: Replay, name: str, condition: Condition, may_start_late: bool = False) -> None:
+        """may_start_late: the job has set no deadline that a later request would postpone."""
+        self.replay, self.name, self.condition, self.may_start_late = replay, name, condition, may_start_late
 
     def ask(self) -> bool:
         """Ask the scheduler, and return whether the wait is decided now."""

@@ -68,6 +68,45 @@ def test_a_job_awaits_more_jobs_than_it_may_have_pending_waits(flows):
     assert job.result(30) == [[number] for number in reversed(range(70))]
 
 
+def test_many_steps_pause_between_their_tries_at_once(memory):
+    tried = set()
+
+    @memory.step(retries=1, backoff=0.05)
+    async def fetch(number):
+        if number not in tried:
+            tried.add(number)
+            raise OSError("try again")
+        return number
+
+    @memory.task(name="job", durable=True)
+    async def job():
+        return await asyncio.gather(*map(fetch, range(100)))
+
+    handle = job.submit()
+    memory.work(until_idle=True)
+    assert handle.result() == list(range(100))
+
+
+def test_a_timeout_spans_several_waits(memory):
+    reached = []
+
+    async def nap_twice():
+        await dtss.asleep(0.01)
+        reached.append("middle")
+        await dtss.asleep(3600)
+
+    @memory.task(name="job", durable=True)
+    async def job():
+        with pytest.raises(asyncio.TimeoutError):
+            await asyncio.wait_for(nap_twice(), 0.5)
+        await dtss.asleep(0.001)
+        return "timed out"
+
+    handle = job.submit()
+    memory.work(until_idle=True)
+    assert handle.result() == "timed out" and reached
+
+
 def test_a_branch_that_waits_outside_a_step_is_refused(memory, monkeypatch):
     @memory.task(name="job", durable=True)
     async def job():
