@@ -8,6 +8,7 @@ import sys
 import threading
 
 from harness import BUILD, SOURCE, until
+from harness.durable import start_run
 from test_schedules import add
 
 TABLE = (SOURCE / "include/dtss/reason.h").read_text().partition("#define DTSS_ERROR_REASON_MAP")[0]
@@ -95,6 +96,11 @@ def submit_all(cluster):
     cluster.api("POST", f"tasks/{array}/mark", {"state": "succeeded"})
     assert cluster.api("GET", f"tasks/{array}")["reason"] == "marked"
     cluster.api("POST", f"tasks/{ids['cancel']}/cancel")
+    for code, wait in (("sleeping", {"timeout_ms": HOUR}), ("awaiting_message", {"message_name": "m"}),
+                       ("awaiting_jobs", {"jobs": [ids["held"]]})):
+        durable = start_run(cluster.scheduler, tags=["by-hand"])
+        durable.suspend("wait", **wait)
+        ids[code] = durable.id
 
     def fire(name, *tasks, state="succeeded"):
         add(cluster, name, tasks=[task if "after_run" in task else {**COMMAND, **task} for task in tasks])
@@ -134,7 +140,8 @@ def test_every_client_shows_the_schedulers_reason(page, new_cluster):
     cluster.callback(worker.join)
     cluster.callback(stop.set)
     ids, brief = submit_all(cluster)
-    assert {*ids, *(code for codes in brief.values() for code in codes)} == set(WORDING)
+    [suspension] = cluster.api("GET", f"tasks/{ids['sleeping']}")["attempts"]
+    assert {*ids, *(code for codes in brief.values() for code in codes), suspension["reason"]} == set(WORDING)
     for code, id in [*ids.items(), *(("succeeded", id) for id in brief)]:
         until(lambda: cluster.api("GET", f"tasks/{id}")["reason"] == code, f"task {id} has the reason {code}")
     expected = {task["id"]: task["reason"] for task in tasks(cluster)}
@@ -158,7 +165,8 @@ def test_every_client_shows_the_schedulers_reason(page, new_cluster):
     details = {"exit": "exited with status 3", "signal": "killed by signal 9", "starting": "assigned to worker",
                "indices_failed": "0 of 2 indices succeeded", "dependency": "skipped because",
                "not_yet": "the sensor has checked", "waiting_for_slot": "no worker has tag",
-               "waiting_for_dependency": "waits for task"}
+               "waiting_for_dependency": "waits for task", "sleeping": "sleeps", "awaiting_jobs": "waits for",
+               "awaiting_message": 'waits for message "m"'}
     for code, id in ids.items():
         on_terminal = subprocess.check_output(["script", "-qec", f"dtss show {id}", "/dev/null"], env=cluster.env,
                                               stdin=subprocess.DEVNULL, text=True)

@@ -32,7 +32,7 @@ class Run:
 def start_run(client, handler="flow", **task):
     """Submit a job, and take it."""
     client.call("/tasks", {"handler": handler, **task})
-    return Run(client, handler)
+    return Run(client, handler, tags=task.get("tags", []))
 
 
 def value_record(name, value):
