@@ -129,7 +129,7 @@ $(BUILD)/dtss.h: lib/amalgamate.awk include/dtss.h $(wildcard include/dtss/*.h)
 
 # The core: the two engines, and those parts of the codec that they and their drivers call.
 engine_codec := array_labels batch_* block classify container cut heartbeat_check image indices message_* order parts pass \
-	query_wire record_* scope wire body/queue_policy packed/* task/graph task/spec_* task/warning_set
+	query_wire record_* scope wire body/queue_policy packed/* task/ancestors task/graph task/spec_* task/warning_set
 engine_sources := $(filter-out lib/base/keep.c lib/cron/% lib/codec/% lib/schedule/%,$(core_sources)) \
 	$(sort $(wildcard $(engine_codec:%=lib/codec/%.c)))
 $(BUILD)/dtss-core.c: lib/amalgamate.awk lib/dtss-core.c.in lib/base/os/mem.c $(engine_sources) $(call under,include lib,*.h)

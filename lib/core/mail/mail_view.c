@@ -187,7 +187,7 @@ static void explain_awaited_jobs(const struct dtss_sched *s, const struct mailbo
 }
 
 /* Returns the number of waits that are no sleeps. */
-static size_t explain_awaited(const struct dtss_sched *s, const struct mailbox *box, struct sentence *out)
+static size_t explain_waits(const struct dtss_sched *s, const struct mailbox *box, struct sentence *out)
 {
 	size_t count = 0;
 
@@ -218,7 +218,7 @@ uint64_t explain_suspension(const struct dtss_sched *s, struct dtss_time now, co
 	view_read_suspension(s, t, &box);
 	first = view_first_due(s, now, &box);
 	left_ms = first ? suspend_left_ns(s, now, first) / NS_PER_MS : 0;
-	if (explain_awaited(s, &box, out) == 0)
+	if (explain_waits(s, &box, out) == 0)
 		sentence_add(out, "sleeps; it resumes in ");
 	else if (!first)
 		sentence_add(out, ", without a timeout");

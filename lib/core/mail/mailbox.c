@@ -209,7 +209,8 @@ static void drafts_add_children(struct dtss_sched *s, struct mailbox_drafts *dra
 static void drafts_add_all(struct dtss_sched *s, struct mailbox_drafts *drafts, const struct mailbox *box,
 			   const struct mailbox_change *change)
 {
-	const size_t head_len = mailbox_encode(box, NULL, 0);
+	uint8_t header[WIRE_HEADER]; /* The first pass only measures. */
+	const size_t head_len = mailbox_encode(box, header, sizeof header);
 	uint8_t *data = drafts_add(s, drafts, (struct mail_part_id){ box->first, MAIL_HEAD, 0 }, head_len);
 
 	if (data)

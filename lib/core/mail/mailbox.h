@@ -7,7 +7,7 @@
 /* The head of a mailbox, and what the engine's other files need of mailboxes. parts.h describes how they are stored. */
 
 #define MAILBOX_WAITS_MAX                                                                                              \
-	(2 * DTSS_WAITS_MAX) /* the pending waits of a run, and as many that it has not reached again */
+	((size_t)2 * DTSS_WAITS_MAX) /* the pending waits of a run, and as many that it has not reached again */
 #define MAIL_JOB_LEN 8
 #define MAIL_KEYS_PER_PAGE 32
 /* The newest page may be nearly empty, so the others must hold all keys that are promised. */

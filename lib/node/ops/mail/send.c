@@ -128,7 +128,7 @@ static struct dtss_send *send_keep(struct keep *k, const struct dtss_send *send)
 void node_op_send(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct dtss_request *request)
 {
 	struct dtss_problem problem;
-	struct dtss_send send;
+	struct dtss_send send = { 0 };
 	int rc = request_check_send(request, &problem);
 
 	if (rc == 0) {
