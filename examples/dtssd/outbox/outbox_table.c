@@ -58,11 +58,12 @@ static int find_ref(void *ctx, const char *ref, uint64_t *ret_task)
 {
 	struct lookup *lookup = ctx;
 	struct outbox_table *table = lookup->table;
-	int done = table->read_only ? outbox_ledger_task(table->ledger, ref, ret_task) :
-				      write_back_task(lookup, ref, ret_task);
+	int done = outbox_ledger_task(table->ledger, ref, ret_task); /* It outlasts the row. */
 
 	if (done < 0)
-		lookup->error = table->read_only ? ledger_failed(table) : file_failed(table);
+		lookup->error = ledger_failed(table);
+	else if (!done && !table->read_only && (done = write_back_task(lookup, ref, ret_task)) < 0)
+		lookup->error = file_failed(table);
 	if (done < 0 || (!done && lookup->any_waits))
 		return DTSS_E_AGAIN;
 	return *ret_task != 0 ? 0 : DTSS_E_NOT_FOUND;

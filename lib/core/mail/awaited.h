@@ -29,12 +29,13 @@ struct awaited_watch {
 
 /* Allocates the watch for a part with that many IDs, and room in the index. Returns NULL if there is no memory. */
 struct awaited_watch *awaited_watch_new(struct dtss_sched *s, struct mail_part_id part, size_t count);
-void awaited_watch_free(struct dtss_sched *s, struct awaited_watch *watch); /* of one that is not indexed; NULL is fine */
+void awaited_watch_free(struct dtss_sched *s,
+			struct awaited_watch *watch); /* of one that is not indexed; NULL is fine */
 /* Indexes a new watch, given the content of its part. Nothing else may have been indexed since it was allocated. */
 void awaited_watch_add(struct dtss_sched *s, struct awaited_watch *watch, const uint8_t *jobs);
-void awaited_watch_remove(struct dtss_sched *s, struct mail_part_id part);                    /* and frees it */
+void awaited_watch_remove(struct dtss_sched *s, struct mail_part_id part);                      /* and frees it */
 struct awaited_watch *awaited_watch_find(const struct dtss_sched *s, struct mail_part_id part); /* or NULL */
-struct awaited_link *awaited_links(const struct dtss_sched *s, uint64_t job);                   /* the first one, or NULL */
+struct awaited_link *awaited_links(const struct dtss_sched *s, uint64_t job); /* the first one, or NULL */
 void awaited_free(struct dtss_sched *s);
 
 #endif

@@ -168,12 +168,14 @@ static int step_refuse_ancestors(struct dtss_node *n, struct node_request *r, co
 
 	if (!is_from_client || specs == NULL || request->u.submit.count > DTSS_SUBMIT_MANY_MAX)
 		return 0;
-	for (size_t i = 0; i < request->u.submit.count && specs->size > offsetof(struct dtss_task_spec, ancestors); i++) {
+	for (size_t i = 0; i < request->u.submit.count && specs->size > offsetof(struct dtss_task_spec, ancestors);
+	     i++) {
 		const struct dtss_task_spec *spec = (const void *)((const char *)specs + i * specs->size);
 
 		if (spec_has_text(spec->ancestors)) {
 			node_answer_problem(n, r, DTSS_E_INVALID,
-					    &(struct dtss_problem){ "ancestors", "none, because the scheduler sets them", i });
+					    &(struct dtss_problem){ "ancestors",
+								    "none, because the scheduler sets them", i });
 			return 1;
 		}
 	}

@@ -42,8 +42,8 @@ static int jobs_may_read(const struct node_request *r, const struct dtss_task_vi
 {
 	const struct node_wait_jobs *w = OP_WAIT(r);
 
-	return dtss_principal_may_task(r->principal, DTSS_RIGHT_READ, task) || ancestors_parent(task->spec) == w->waiter ||
-	       text_same(task->spec->owner, w->owner);
+	return dtss_principal_may_task(r->principal, DTSS_RIGHT_READ, task) ||
+	       ancestors_parent(task->spec) == w->waiter || text_same(task->spec->owner, w->owner);
 }
 
 /* A task that the principal may not read does not exist for it. */

@@ -43,17 +43,25 @@ static void kept_ask_cell(struct dtss_node *n, struct dtss_time now, struct node
 
 static int kept_by_local_parent(const struct dtss_node *n, const struct node_request *r, uint64_t parent)
 {
-	return parent != 0 &&
-	       (mail_job_unfinished(n->sched, parent) != 0 || (kept_is_by_age(r) && mail_keeps_steps(n->sched, parent)));
+	return parent != 0 && (mail_job_unfinished(n->sched, parent) != 0 ||
+			       (kept_is_by_age(r) && mail_keeps_steps(n->sched, parent)));
+}
+
+/* The ID of an earlier try, and so its ref, is still an address of the job. */
+static int kept_by_own_job(const struct dtss_node *n, uint64_t first)
+{
+	const dtss_task_id newest = { mail_job_unfinished(n->sched, first) };
+
+	return newest.v != 0 && mail_exists(n->sched, newest);
 }
 
 int node_jobs_keep(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct node_found *found)
 {
 	const struct node_expiry *expiry = OP_REMOVE(r).expiry;
 	const uint64_t parent = expiry->reason != EXPIRY_OVERFLOW ? ancestors_parent(found->view->spec) : 0;
+	const uint64_t first = node_mail_first(found->view, &found->links);
 
-	if (mail_job_is_awaited(n->sched, node_mail_first(found->view, &found->links)) ||
-	    kept_by_local_parent(n, r, parent)) {
+	if (mail_job_is_awaited(n->sched, first) || kept_by_own_job(n, first) || kept_by_local_parent(n, r, parent)) {
 		node_remove_decline(n, r, 0);
 		return 1;
 	}

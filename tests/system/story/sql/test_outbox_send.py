@@ -109,6 +109,24 @@ def test_messages_follow_their_transaction_in_order(kind):
 
 
 @KINDS
+def test_a_ref_works_for_as_long_as_its_job_exists(kind):
+    outbox = open_outbox(kind)
+    refs = outbox.write((HELD, None), (HELD, None))
+    job, removed = task_of(outbox, refs[0]), task_of(outbox, refs[1])
+    outbox.server.dtss("cancel", removed)
+    until(lambda: outbox.server.request(f"/tasks/{removed}/remove", b"").status < 300)
+    if kind == "postgres":
+        outbox.sql("UPDATE dtss.outbox SET processed_at = now() - interval '90 days'")
+        until(lambda: outbox.sql("SELECT dtss.outbox_prune(epoch) FROM dtss.head; SELECT count(*) FROM dtss.outbox")
+              .endswith("\n1"), "the row of the removed task is deleted")
+    else:
+        outbox.db.execute("DELETE FROM dtss_outbox")
+    task_of(outbox, outbox.write(note(1, ref=refs[0]))[0])
+    outbox.server.call("/messages", {"ref": refs[0], "name": "note", "value": 2})
+    same(values(outbox.server, job), [1, 2])
+
+
+@KINDS
 def test_a_refused_message_becomes_a_failed_task(kind):
     outbox = open_outbox(kind)
     server = outbox.server

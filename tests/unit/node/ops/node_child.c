@@ -435,6 +435,23 @@ START_TEST(retention_keeps_children_and_awaited_jobs)
 }
 END_TEST
 
+START_TEST(the_first_id_of_a_waiting_job_stays_its_address)
+{
+	const dtss_task_id first_try = parent.task;
+
+	set_retention();
+	submit_children(1);
+	act(DTSS_REQUEST_CANCEL, parent.task);
+	end(1);
+	(void)retry(parent.task, DTSS_STEPS_DEFAULT);
+	take();
+	ck_assert_int_eq(wait_for(children, 1), DTSS_VERDICT_SUSPEND);
+	rig_pass(&r, 5 * MINUTE_MS);
+	ck_assert_uint_eq(send_to(first_try, NULL), 0);
+	ck_assert_uint_eq(answer.u.send.task.v, parent.task.v);
+}
+END_TEST
+
 Suite *suite_unit_node_child(void)
 {
 	Suite *suite = suite_create("unit/node_child");
@@ -456,6 +473,7 @@ Suite *suite_unit_node_child(void)
 	tcase_add_test(tcase, a_wait_refuses_unknown_jobs_and_the_job_itself);
 	tcase_add_loop_test(tcase, a_job_waits_only_for_its_children_and_the_tasks_that_it_may_read, 0, 2);
 	tcase_add_loop_test(tcase, retention_keeps_children_and_awaited_jobs, 0, 2);
+	tcase_add_test(tcase, the_first_id_of_a_waiting_job_stays_its_address);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }
