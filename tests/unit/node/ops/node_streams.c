@@ -255,7 +255,7 @@ START_TEST(a_run_gets_new_streams_before_the_output_reaches_its_limit)
 	ck_assert_uint_le(count, 5);
 	for (uint32_t anchor = 1; anchor <= count; anchor += 2)
 		total += read_all(DTSS_LOG_STDOUT, anchor);
-	ck_assert_uint_eq(total, 20 * DTSS_LOG_CHUNK_MAX);
+	ck_assert_uint_eq(total, (size_t)20 * DTSS_LOG_CHUNK_MAX);
 	expect_steps();
 }
 END_TEST
