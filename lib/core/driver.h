@@ -100,8 +100,8 @@ uint64_t key_stored_bytes(const struct dtss_sched *s);
 /* The same for the unfinished tasks. Each counts as its encoded specification and TASK_STORED_BYTES. */
 #define TASK_STORED_BYTES 128
 uint64_t snapshot_task_bytes(const struct dtss_sched *s);
-uint64_t
-snapshot_task_memory(const struct dtss_sched *s); /* Returns about how much memory they and all mailboxes take. */
+/* Returns about how much memory those tasks and all mailboxes take. */
+uint64_t snapshot_task_memory(const struct dtss_sched *s);
 /* Returns the finished task that has the key of spec, or 0. Its state is DTSS_TASK_NEW if it finished before the engine was
  * loaded, until the driver reads the state from the store and sets it. */
 uint64_t key_outcome(const struct dtss_sched *s, const struct dtss_task_spec *spec, uint32_t *ret_state);
