@@ -71,11 +71,16 @@ static void entry_add_job(struct entry *entry, uint64_t id)
 	entry->job_count++;
 }
 
+/* White space at the end is dropped, because Python's steps keep a digest in it. */
 static void entry_set_error(struct entry *entry, const struct dtss_step_record *record)
 {
+	const char *message = record->value;
 	char start[2 * ERROR_CAP] = "";
+	size_t len = record->value_len;
 
-	memcpy(start, record->value, record->value_len < sizeof start ? record->value_len : sizeof start - 1);
+	while (len > 0 && json_byte_is_blank(message[len - 1]))
+		len--;
+	memcpy(start, message, len < sizeof start ? len : sizeof start - 1);
 	(void)utf8_cut(entry->error, sizeof entry->error, start);
 	(void)utf8_cut(entry->error_type, sizeof entry->error_type, record->error_type ? record->error_type : "");
 }
@@ -94,12 +99,20 @@ static void entry_set_preview(struct entry *entry, const struct dtss_step_record
 		entry->preview[0] = '\0';
 }
 
+static void entry_take_head(struct entry *entry, const struct dtss_step_record *record)
+{
+	entry->kind = record->kind;
+	entry->verdict = record->verdict;
+	entry->bytes = record->value_len;
+	(void)utf8_cut(entry->name, sizeof entry->name, record->name);
+}
+
 static void entry_begin(struct entry *entry, const struct dtss_step_record *record, int may_see_values)
 {
 	const uint64_t awaited = wording_awaited_job(record);
 
-	*entry = (struct entry){ .kind = record->kind, .verdict = record->verdict, .bytes = record->value_len };
-	(void)utf8_cut(entry->name, sizeof entry->name, record->name);
+	*entry = (struct entry){ 0 };
+	entry_take_head(entry, record);
 	(void)utf8_cut(entry->message_name, sizeof entry->message_name,
 		       record->message_name ? record->message_name : "");
 	wording_of_record(record, entry->text);
@@ -129,16 +142,19 @@ static const struct json_field query_fields[] = {
 };
 const struct json_shape api_steps_query = { JSON_SHAPE("StepQuery", query_fields, struct query) };
 
+/* The records that may still join the newest entry. A package stores the results of jobs before or after their verdict. */
+enum joining { JOINING_NOTHING, JOINING_RESULTS, JOINING_RESULTS_AND_VERDICT };
+
 struct page {
 	struct query query;
 	dtss_task_id task;
-	int is_scanning;      /* It only looks for the start of the last entries. */
-	struct text unread;   /* the bytes that were fetched and not yet decoded */
-	uint64_t offset;      /* of those bytes in the stream */
-	uint64_t count;       /* of the entries so far */
-	int collects_results; /* The newest entry is a wait for jobs. */
-	struct entry newest;  /* It is written when the next entry begins. */
-	struct text steps;    /* the JSON of the other entries */
+	int is_scanning;    /* It only looks for the start of the last entries. */
+	struct text unread; /* the bytes that were fetched and not yet decoded */
+	uint64_t offset;    /* of those bytes in the stream */
+	uint64_t count;     /* of the entries so far */
+	enum joining joining;
+	struct entry newest; /* It is written when the next entry begins. */
+	struct text steps;   /* the JSON of the other entries */
 	uint64_t next, omitted;
 	uint64_t starts[]; /* while scanning: the offsets of the newest query.last entries, as a ring */
 };
@@ -181,8 +197,13 @@ static int page_take(struct page *page, const struct dtss_step_record *record, i
 
 	if (strcmp(record->name, STEP_DETAILS) == 0)
 		return 1;
-	if (result_of != 0 && page->collects_results) {
+	if (result_of != 0 && page->joining != JOINING_NOTHING) {
 		entry_add_job(&page->newest, result_of);
+		return 1;
+	}
+	if (record->verdict == DTSS_VERDICT_JOBS_ENDED && page->joining == JOINING_RESULTS_AND_VERDICT) {
+		entry_take_head(&page->newest, record);
+		page->joining = JOINING_NOTHING;
 		return 1;
 	}
 	if (page->is_scanning) {
@@ -195,7 +216,10 @@ static int page_take(struct page *page, const struct dtss_step_record *record, i
 		entry_begin(&page->newest, record, may_see_values);
 	}
 	page->count++;
-	page->collects_results = result_of != 0 || record->verdict == DTSS_VERDICT_JOBS_ENDED;
+	if (result_of != 0)
+		page->joining = JOINING_RESULTS_AND_VERDICT;
+	else
+		page->joining = record->verdict == DTSS_VERDICT_JOBS_ENDED ? JOINING_RESULTS : JOINING_NOTHING;
 	return 1;
 }
 
@@ -225,7 +249,8 @@ static void page_end_scan(struct page *page)
 	page->query.limit = page->query.last;
 	page->unread.len = 0;
 	page->count = 0;
-	page->is_scanning = page->collects_results = 0;
+	page->is_scanning = 0;
+	page->joining = JOINING_NOTHING;
 }
 
 static answered_fn chunk_answered;

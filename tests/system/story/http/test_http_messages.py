@@ -169,6 +169,20 @@ def test_a_fan_out_is_a_few_bounded_entries():
         assert 1000 < len(steps[-1]["error"].encode()) <= 1024
 
 
+@pytest.mark.parametrize("order", [1, -1], ids=["verdict_first", "results_first"])
+def test_each_wait_for_jobs_is_one_entry(order):
+    s = Scheduler()
+    run = start_run(s)
+    for job in 11, 12:
+        verdict = {"name": f"#jobs/{job}#1", "kind": "wait", "verdict": "jobs_ended"}
+        run.record(*[verdict, value_record(f"#result/{job}", 0)][::order])
+    run.record({"name": "charge", "kind": "error", "error": "declined \t\r\n"})
+    for query in "", "last=3", "limit=1":
+        *waits, failure = [step for page in pages(s, run.id, query) for step in page["steps"]]
+        same([(step["verdict"], step["jobs"]) for step in waits], [("jobs_ended", [11]), ("jobs_ended", [12])])
+        same(failure["error"], "declined")
+
+
 @pytest.mark.parametrize("first", [value_record("large", "v" * MIB),
                                    {"name": "a", "kind": "error", "error": "no"}], ids=["large", "error"])
 def test_any_record_makes_a_retry_with_new_arguments_ask(first):
