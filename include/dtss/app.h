@@ -270,7 +270,7 @@ DTSS_API int dtss_app_handle(struct dtss_app *app, const char *name, int (*handl
 			     void *ctx);
 
 /*
- * Registers a handler that can wait without holding a thread; see dtss_job_sleep(3). When a call returns DTSS_E_SUSPENDED, the
+ * Registers a handler that can wait without holding a thread; see dtss_durable(7). When a call returns DTSS_E_SUSPENDED, the
  * handler must return. It is later called again, and its steps, waits, submissions and messages then return what they did before.
  */
 DTSS_API int dtss_app_handle_durable(struct dtss_app *app, const char *name,

@@ -141,7 +141,7 @@ static int effect_once(struct hub_job *job, const struct effect_call *call, stru
 	rc = effect_request(job, call, name, problem);
 	/* The request may have taken effect. If the handler repeats it, it must get the same name. */
 	if (rc < 0 && replay_find(job, name) == NULL)
-		replay_name(job, prefix, problem)->calls--;
+		replay_name_of(job, prefix, problem)->calls--;
 	return rc;
 }
 

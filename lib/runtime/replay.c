@@ -8,8 +8,8 @@
 
 /* The state of a run that steps, waits, submissions and messages share. */
 
-#define REPLAY_HASH_LEN 17      /* a tilde and 16 hexadecimal digits */
-#define REPLAY_ERROR_LOWEST -99 /* No error code is lower. */
+#define REPLAY_HASH_LEN 17        /* a tilde and 16 hexadecimal digits */
+#define REPLAY_ERROR_LOWEST (-99) /* No error code is lower. */
 
 struct replay_deferred {
 	struct replay_deferred *next;
@@ -144,7 +144,7 @@ static struct replay_name *replay_known_name(const struct hub_job *job, const ch
 	return map_find(&job->replay->names, replay_hash(text), replay_name_equals, text);
 }
 
-struct replay_name *replay_name(struct hub_job *job, const char *text, struct hub_problem *problem)
+struct replay_name *replay_name_of(struct hub_job *job, const char *text, struct hub_problem *problem)
 {
 	struct replay_name *name = replay_known_name(job, text);
 	const size_t size = strlen(text) + 1;
@@ -171,12 +171,12 @@ int replay_is_used(const struct hub_job *job, const char *text)
 int replay_next_name(struct hub_job *job, const char *prefix, char ret_name[REPLAY_NAME_SIZE],
 		     struct hub_problem *problem)
 {
-	struct replay_name *counter = replay_name(job, prefix, problem), *name;
+	struct replay_name *counter = replay_name_of(job, prefix, problem), *name;
 
 	if (counter == NULL)
 		return DTSS_E_NOMEM;
 	(void)snprintf(ret_name, REPLAY_NAME_SIZE, "%s#%" PRIu64, prefix, counter->calls + 1);
-	name = replay_name(job, ret_name, problem);
+	name = replay_name_of(job, ret_name, problem);
 	if (name == NULL)
 		return DTSS_E_NOMEM;
 	counter->calls++;
@@ -252,7 +252,7 @@ int replay_store_own(struct hub_job *job, const struct dtss_step_record *records
 
 int replay_defer(struct hub_job *job, const struct dtss_step_record *record, struct hub_problem *problem)
 {
-	struct replay_name *name = replay_name(job, record->name, problem);
+	struct replay_name *name = replay_name_of(job, record->name, problem);
 	size_t len = dtss_step_record_encode(record, NULL, 0);
 	struct replay_deferred *deferred = name != NULL ? malloc(sizeof *deferred + len) : NULL;
 

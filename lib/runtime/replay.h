@@ -65,7 +65,7 @@ int replay_halt(struct hub_job *job, enum hub_halt halt, int error, const struct
 int replay_fail(struct hub_job *job, int error, struct hub_problem *problem);
 
 /* Returns the entry for this text, and creates it if necessary. Without memory, it describes that error and returns NULL. */
-struct replay_name *replay_name(struct hub_job *job, const char *text, struct hub_problem *problem);
+struct replay_name *replay_name_of(struct hub_job *job, const char *text, struct hub_problem *problem);
 int replay_is_used(const struct hub_job *job, const char *text);
 /* Writes the next unused name of the form PREFIX#K, and takes it. */
 int replay_next_name(struct hub_job *job, const char *prefix, char ret_name[REPLAY_NAME_SIZE],

@@ -41,7 +41,7 @@ static int step_find_name(struct hub_job *job, const char *given, struct replay_
 	char full[REPLAY_NAME_SIZE];
 
 	step_full_name(parent, given, full);
-	*ret_name = replay_name(job, full, problem);
+	*ret_name = replay_name_of(job, full, problem);
 	if (*ret_name == NULL)
 		return DTSS_E_NOMEM;
 	if (job->is_durable && full[0] == '#')
@@ -117,7 +117,7 @@ static int step_adopt_flat(struct hub_job *job, const char *full, const char *gi
 
 	if (flat == NULL || replay_find(job, full) != NULL || replay_is_used(job, given))
 		return 0;
-	name = replay_name(job, given, problem);
+	name = replay_name_of(job, given, problem);
 	if (name == NULL)
 		return DTSS_E_NOMEM;
 	name->is_used = 1;
@@ -358,8 +358,8 @@ static void step_set_open(struct hub_replay *replay, struct replay_name *name, i
 	name->is_open = is_open;
 }
 
-static int step_recall(struct hub_job *job, struct replay_name *name, const struct dtss_step_record **ret_record,
-		       struct hub_problem *problem)
+static int step_recall_locked(struct hub_job *job, struct replay_name *name, const struct dtss_step_record **ret_record,
+			      struct hub_problem *problem)
 {
 	struct hub_try failed;
 	int rc;
@@ -399,13 +399,13 @@ int hub_job_recall(struct hub_job *job, const char *given, const struct dtss_ste
 	if (rc == 0)
 		rc = step_find_name(job, given, &name, problem);
 	if (rc == 0)
-		rc = step_recall(job, name, ret_record, problem);
+		rc = step_recall_locked(job, name, ret_record, problem);
 	pthread_mutex_unlock(&job->lock);
 	return rc;
 }
 
-static int step_record(struct hub_job *job, struct replay_name *name, const void *value, size_t len,
-		       struct hub_problem *problem)
+static int step_record_locked(struct hub_job *job, struct replay_name *name, const void *value, size_t len,
+			      struct hub_problem *problem)
 {
 	int rc;
 
@@ -437,7 +437,7 @@ int hub_job_record(struct hub_job *job, const char *given, const void *value, si
 	if (rc == 0)
 		rc = step_find_name(job, given, &name, problem);
 	if (rc == 0)
-		rc = step_record(job, name, value, len, problem);
+		rc = step_record_locked(job, name, value, len, problem);
 	pthread_mutex_unlock(&job->lock);
 	return rc;
 }

@@ -199,7 +199,7 @@ static int suspend_update_missing(struct hub_job *job, struct suspend_jobs *jobs
 		struct replay_name *name;
 
 		suspend_result_name(jobs->missing[i].v, text, sizeof text);
-		name = replay_name(job, text, problem);
+		name = replay_name_of(job, text, problem);
 		if (name == NULL)
 			return DTSS_E_NOMEM;
 		name->is_used = 1;

@@ -93,6 +93,7 @@ static std::string order(dtss::node &jobs, dtss::attempt &a)
 	}
 }
 
+/* NOLINTNEXTLINE(bugprone-exception-escape): an unexpected exception should abort this test program. */
 int main(int argc, char **argv)
 {
 	if (argc != 3 || (effects_fd = open(argv[2], O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0600)) < 0) {

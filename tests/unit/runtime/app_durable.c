@@ -440,7 +440,7 @@ START_TEST(a_step_that_closing_interrupts_neither_succeeds_nor_fails)
 
 	deploy("jobs.db", refund_unless_done);
 	id = app_add("flow", _i ? "fail" : "", NULL);
-	app_await(&runs, 1);
+	EVENTUALLY(runs == 1);
 	EVENTUALLY((rc = dtss_app_close(app, 100)) != DTSS_E_BUSY);
 	SUCCEEDS(rc);
 	app = NULL;

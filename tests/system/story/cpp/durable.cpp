@@ -249,6 +249,7 @@ static void only_a_durable_handler_sleeps()
 	CHECK(contains(jobs.wait(id).detail, "dtss::durable()") && jobs.info(id).attempts == 1);
 }
 
+/* NOLINTNEXTLINE(bugprone-exception-escape): an unexpected exception should abort this test program. */
 int main()
 {
 	messages_survive_a_restart();
