@@ -54,7 +54,6 @@ static void journal_dispatch(struct journal *j)
 {
 	if (j->is_dispatching)
 		return;
-	j->references++;
 	j->is_dispatching = 1;
 	while (j->first && !j->first->has_started) {
 		struct journal_call *call = j->first;
@@ -64,17 +63,17 @@ static void journal_dispatch(struct journal *j)
 		exchange_release(call->x);
 	}
 	j->is_dispatching = 0;
-	journal_release(j);
 }
 
 void journal_enter(struct journal *j, struct journal_call *call)
 {
 	call->x->asked++; /* The exchange must outlive its client until the call has started. */
 	call->journal = j;
-	j->references++;
+	j->references += 2; /* one for the call, and one until this function returns */
 	*(j->first ? &j->last->next : &j->first) = call;
 	j->last = call;
 	journal_dispatch(j);
+	journal_release(j);
 }
 
 void journal_leave(struct journal_call *call)
