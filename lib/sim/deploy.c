@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
+#include "sim/direct_wire.h"
 #include "sim/disk/lasting.h"
 #include "sim/sim.h"
 
@@ -16,10 +17,8 @@
 static const char *const deploy_when[DEPLOY_VERSIONS + 1] = { "0 0 1 1 *", "1 0 1 1 *", "2 0 1 1 *", "3 0 1 1 *" };
 
 struct deploy_worker {
-	struct dtss_wire wire; /* first */
-	struct deploy *deploy;
+	struct direct_wire wire;
 	struct dtss_node *node; /* NULL: it does not run. */
-	struct dtss_guest *guest;
 	uint32_t version;
 	uint64_t started_ns;
 	int is_frozen;
@@ -33,64 +32,6 @@ struct deploy {
 	uint32_t expected; /* the version that the schedule must have */
 	int is_orphaned;   /* Its last worker has gone, and no other definition has been chosen yet. */
 };
-
-/* ---- the connection ---- */
-
-static void deploy_close_link(struct deploy_worker *w, uint32_t end)
-{
-	dtss_guest_close(w->guest, w->deploy->now, end);
-	w->guest = NULL;
-}
-
-static void deploy_hang_up(struct dtss_wire *wire)
-{
-	deploy_close_link((struct deploy_worker *)wire, DTSS_GUEST_AWAY);
-}
-
-static int deploy_dial(struct dtss_wire *wire, struct dtss_time now)
-{
-	struct deploy_worker *w = (struct deploy_worker *)wire;
-	const struct dtss_guest_config cfg = { .size = sizeof cfg };
-
-	(void)now;
-	return dtss_guest_open(&w->guest, w->deploy->node, &cfg);
-}
-
-static int deploy_read(struct dtss_wire *wire, void *buf, size_t cap, size_t *ret_len)
-{
-	const struct deploy_worker *w = (struct deploy_worker *)wire;
-	const void *data = w->guest ? dtss_guest_data(w->guest, ret_len) : NULL;
-
-	if (!data)
-		return DTSS_E_CLOSED;
-	*ret_len = *ret_len < cap ? *ret_len : cap;
-	memcpy(buf, data, *ret_len);
-	dtss_guest_written(w->guest, *ret_len);
-	return 0;
-}
-
-static int deploy_write(struct dtss_wire *wire, const void *data, size_t len, size_t *ret_len)
-{
-	const struct deploy_worker *w = (struct deploy_worker *)wire;
-
-	*ret_len = len;
-	return w->guest ? dtss_guest_read(w->guest, w->deploy->now, data, len) : DTSS_E_CLOSED;
-}
-
-static int deploy_fd(struct dtss_wire *wire)
-{
-	(void)wire;
-	return -1;
-}
-
-static const struct dtss_wire_ops deploy_ops = { .size = sizeof deploy_ops,
-						 .name = "deploy",
-						 .dial = deploy_dial,
-						 .read = deploy_read,
-						 .write = deploy_write,
-						 .hang_up = deploy_hang_up,
-						 .fd = deploy_fd,
-						 .close = deploy_hang_up };
 
 /* ---- the workload ---- */
 
@@ -138,10 +79,13 @@ static void deploy_put(struct deploy *d, struct dtss_node *node, uint32_t versio
 
 static void deploy_start(struct sim *s, struct deploy *d, struct deploy_worker *w)
 {
-	const struct dtss_node_config cfg = { .size = sizeof cfg, .mem = &s->arena.mem, .wire = &w->wire, .slots = 1 };
+	const struct dtss_node_config cfg = {
+		.size = sizeof cfg, .mem = &s->arena.mem, .wire = &w->wire.base, .slots = 1
+	};
 	struct dtss_work work;
 
-	*w = (struct deploy_worker){ .wire.ops = &deploy_ops, .deploy = d, .started_ns = d->now.mono_ns };
+	*w = (struct deploy_worker){ .started_ns = d->now.mono_ns };
+	direct_wire_init(&w->wire, &d->node, &d->now);
 	w->version = (uint32_t)sim_choose(s, DEPLOY_VERSIONS);
 	DTSS_ASSERT(dtss_node_open(&w->node, &cfg, d->now) == 0);
 	deploy_pass(d, 2);
@@ -156,7 +100,7 @@ static void deploy_stop(struct deploy *d, struct deploy_worker *w, int is_killed
 	int was_last = w->version == d->expected;
 
 	if (is_killed)
-		deploy_close_link(w, DTSS_GUEST_GONE);
+		direct_wire_cut(&w->wire, DTSS_GUEST_GONE);
 	dtss_node_close(w->node);
 	w->node = NULL;
 	for (const struct deploy_worker *other = d->workers; other < d->workers + DEPLOY_WORKERS; other++)
@@ -176,7 +120,7 @@ static void deploy_lead(struct sim *s, struct deploy *d)
 
 	dtss_node_close(d->node);
 	for (struct deploy_worker *w = d->workers; w < d->workers + DEPLOY_WORKERS; w++)
-		w->guest = NULL;
+		w->wire.guest = NULL;
 	DTSS_ASSERT(dtss_node_open(&d->node, &cfg, d->now) == 0);
 }
 

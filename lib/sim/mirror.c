@@ -47,11 +47,10 @@ static void mirror_close(struct dtss_trace *trace)
 	dtss_replay_destroy(((struct sim_mirror *)trace)->replay);
 }
 
-struct dtss_trace *mirror_open(struct sim *s, uint32_t scheduler)
+struct dtss_trace *mirror_open(struct sim *s, struct sim_mirror *m)
 {
 	static const struct dtss_trace_ops ops = { sizeof ops,   "sim",        mirror_begin,
 						   mirror_write, mirror_flush, mirror_close };
-	struct sim_mirror *m = &s->schedulers[scheduler].mirror;
 
 	if (!s->segment_bytes)
 		return NULL;

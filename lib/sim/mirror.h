@@ -13,6 +13,6 @@ struct sim_mirror {
 };
 
 /* Returns a trace for a new node, which closes it, or NULL if this run records none. */
-struct dtss_trace *mirror_open(struct sim *s, uint32_t scheduler);
+struct dtss_trace *mirror_open(struct sim *s, struct sim_mirror *m);
 
 #endif

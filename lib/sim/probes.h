@@ -434,6 +434,18 @@
 	X(SIM_PROBE_OLD_LEADER_ASSIGNS, "a scheduler assigned a task to a worker of a later release")                  \
 	X(SIM_PROBE_OLD_LEADER_SERVES, "a worker started a task from a scheduler of the last release")
 
+#define SIM_PROBE_DURABLE_MAP(X)                                                                                       \
+	X(SIM_PROBE_STEPS_CONTINUED, "a run continued the steps of earlier ones")                                      \
+	X(SIM_PROBE_MESSAGE_EARLY, "a message arrived before its wait")                                                \
+	X(SIM_PROBE_MESSAGE_WOKE, "a message ended a pending wait")                                                    \
+	X(SIM_PROBE_MESSAGE_REPEATED, "a repeated message was recognized")                                             \
+	X(SIM_PROBE_MESSAGE_UNREAD, "a job finished with an unread message")                                           \
+	X(SIM_PROBE_WAIT_TIMED_OUT, "a wait reached its deadline")                                                     \
+	X(SIM_PROBE_WAITS_CONCURRENT, "a job was suspended with several waits")                                        \
+	X(SIM_PROBE_CHILD_REPEATED, "a repeated submit found its children")                                            \
+	X(SIM_PROBE_CHILDREN_JOINED, "a durable job read the results of its children")                                 \
+	X(SIM_PROBE_DURABLE_RETRIED, "a durable job was retried by hand")
+
 #define SIM_PROBE_MAP(X)                                                                                               \
 	SIM_PROBE_TASK_MAP(X)                                                                                          \
 	SIM_PROBE_ATTEMPT_MAP(X)                                                                                       \
@@ -445,7 +457,8 @@
 	SIM_PROBE_RUN_MAP(X)                                                                                           \
 	SIM_PROBE_FLOW_MAP(X)                                                                                          \
 	SIM_PROBE_PREFETCH_MAP(X)                                                                                      \
-	SIM_PROBE_UPGRADE_MAP(X)
+	SIM_PROBE_UPGRADE_MAP(X)                                                                                       \
+	SIM_PROBE_DURABLE_MAP(X)
 
 enum sim_probe {
 #define SIM_PROBE_ENUM(name, text) name,

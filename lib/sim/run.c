@@ -242,6 +242,8 @@ static int run_all(struct sim *s)
 		embedded_program(s);
 	if (!s->violation.id)
 		deploy_workers(s);
+	if (!s->violation.id)
+		durable_workflows(s);
 	return s->arena.failed ? DTSS_E_NOMEM : 0;
 }
 

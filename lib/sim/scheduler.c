@@ -168,7 +168,7 @@ static void scheduler_open(struct sim *s, uint32_t index)
 	net_open_transport(s, index);
 	cfg.store = &sc->disk.base;
 	cfg.transport = &sc->net.base;
-	cfg.trace = mirror_open(s, index);
+	cfg.trace = mirror_open(s, &sc->mirror);
 	cfg.mem = &sc->nomem.mem;
 	cfg.sched = &s->sched_cfg;
 	cfg.holder = sc->holder;

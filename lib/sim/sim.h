@@ -380,6 +380,10 @@ void embedded_program(struct sim *s); /* Some runs end with it. */
 
 void deploy_workers(struct sim *s); /* Some runs end with it. */
 
+/* ---- durable/ ---- */
+
+void durable_workflows(struct sim *s); /* Some runs end with it. */
+
 /* ---- the whole ---- */
 
 /* A test may set this before sim_go(). Ten workers then run only independent commands with one retry. */

@@ -202,10 +202,11 @@ struct judge_task {
 	int32_t former_priority; /* before the event priority_seq changed it */
 	uint64_t priority_seq;
 	uint32_t attempts, failed, lost, free;
-	uint8_t snoozed, replaceable;  /* Its last attempt snoozed, and the next one takes the same number. */
-	uint64_t hold_true_ns;         /* when a hold was first requested */
-	uint8_t voided;                /* Its prefetched attempt was returned, lost or rejected, and does not count. */
-	uint8_t prefetched, returned;  /* Its last attempt had no slot and no reported start; it was given back. */
+	uint64_t anchor;              /* the fencing token of the snooze whose streams its attempt may continue, or 0 */
+	uint8_t snoozed, replaceable; /* Its last attempt snoozed, and the next one takes the same number. */
+	uint64_t hold_true_ns;        /* when a hold was first requested */
+	uint8_t voided;               /* Its prefetched attempt was returned, lost or rejected, and does not count. */
+	uint8_t prefetched, returned; /* Its last attempt had no slot and no reported start; it was given back. */
 	uint32_t failed_on, unable_on; /* bit sets of the workers on which it failed, and that could not start it */
 	uint32_t declined_on;          /* bit set of the workers that have declined it */
 	uint32_t declined;             /* the number of the last attempt that a worker declined, or 0 */

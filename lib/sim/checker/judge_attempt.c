@@ -241,6 +241,16 @@ static uint32_t attempt_failed(struct sim *s, struct judge_task *t, const struct
 	return DTSS_TASK_DELAYED;
 }
 
+/* Returns 1 if the next attempt stores its steps and output with those of this one. */
+static int attempt_is_continued(const struct judge_fence *f)
+{
+	struct dtss_typed_outcome outcome = { .size = sizeof outcome };
+
+	if (f)
+		dtss_outcome_unpack(&f->record, &outcome, NULL);
+	return outcome.circumstance == DTSS_CIRCUMSTANCE_CONTINUED;
+}
+
 /* Where the task goes. */
 static uint32_t attempt_decide(struct sim *s, struct judge_task *t, const struct dtss_outcome *o, int given_back)
 {
@@ -267,7 +277,7 @@ static uint32_t attempt_decide(struct sim *s, struct judge_task *t, const struct
 		return attempt_failed(s, t, o);
 	if (attempt_chosen(t, o) == DTSS_CONTROL_SNOOZE) { /* S11: it counts nowhere. */
 		t->snoozed = 1;
-		t->replaceable = !(o->err & JUDGE_STORED);
+		t->replaceable = !(o->err & JUDGE_STORED) || attempt_is_continued(judge_fence(s, t->anchor));
 		SOMETIMES(s, t->replaceable ? SIM_PROBE_SNOOZE_REPLACED : SIM_PROBE_SNOOZE_KEPT);
 		return DTSS_TASK_DELAYED;
 	}
@@ -370,8 +380,8 @@ void judge_attempt_ended(struct sim *s, uint64_t id, const struct dtss_event *e)
 
 	if (f && t->live != DTSS_ATTEMPT_STOPPING)
 		judge_check_reports(t, f, e);
-	if (f && f->record_state != DTSS_ATTEMPT_ENDED && f->reported_count)
-		o = &f->reported[0]; /* The next attempt has overwritten a snooze within one batch. */
+	if (f && (f->record_state != DTSS_ATTEMPT_ENDED || attempt_is_continued(f)) && f->reported_count)
+		o = &f->reported[0]; /* The next attempt has overwritten or continued a snooze within one batch. */
 	if (t->prefetched && e->cause == DTSS_CAUSE_REJECTED && e->to == DTSS_TASK_READY)
 		o = &rejected;
 	if (e->cause == DTSS_CAUSE_LOST || e->cause == DTSS_CAUSE_LOST_MAX)

@@ -306,6 +306,8 @@ void judge_grant(struct sim *s, uint64_t id, const struct dtss_event *e)
 	grant_probe(s, t, w);
 	s->judge.grants++;
 	s->judge.retries += t->attempts != 0 && !t->snoozed && !t->replaceable;
+	if (!t->replaceable)
+		t->anchor = t->snoozed ? t->fence : 0;
 	t->attempts += !t->replaceable;
 	t->snoozed = t->replaceable = t->returned = t->voided = 0;
 	t->fence = e->fence;

@@ -26,9 +26,9 @@ static int lasting_submit(struct dtss_store *store, const struct dtss_store_op *
 
 static int lasting_poll(struct dtss_store *store, struct dtss_store_done *ret_done)
 {
-	struct dtss_store *inner = ((struct lasting_store *)store)->inner;
+	const struct lasting_store *lasting = (struct lasting_store *)store;
 
-	return inner->ops->poll(inner, ret_done);
+	return lasting->stalled ? 0 : lasting->inner->ops->poll(lasting->inner, ret_done);
 }
 
 static int lasting_fd(struct dtss_store *store)
@@ -42,6 +42,7 @@ static void lasting_close(struct dtss_store *store)
 {
 	struct dtss_store_done done = { .size = sizeof done };
 
+	((struct lasting_store *)store)->stalled = 0;
 	while (lasting_poll(store, &done) == 1)
 		continue;
 }

@@ -9,6 +9,7 @@ struct lasting_store {
 	struct dtss_store base; /* first: the handle for a node */
 	struct dtss_store *inner;
 	int crashed; /* 1: nothing reaches the store any more. */
+	int stalled; /* 1: operations take effect, but their completions are held back. */
 };
 
 /* The allocation must not fail. The caller closes store->inner in the end. */

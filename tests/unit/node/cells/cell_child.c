@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* S76: a parent in cell 0, with children in any cell. */
+/* S79: a parent in cell 0, with children in any cell. */
 #include <check.h>
 #include <string.h>
 #include "support/cells/cell_net.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* S76: the submissions, sends and waits of a job that concern other jobs. */
+/* S79: the submissions, sends and waits of a job that concern other jobs. */
 #include <check.h>
 #include "core/driver.h"
 #include "support/fixture/node.h"
