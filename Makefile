@@ -73,6 +73,7 @@
 #: make bench-steady  measure separate producers and workers beside Redis, PostgreSQL, huey, Celery and BullMQ;
 #:                    NAME="backlog c redis --runs 3" selects some, and BASELINE=none omits the last release;
 #:                    NAME=beside measures only dtssd's CPU time for a job beside unrelated waiting work
+#: make bench-durable  compare steps and messages with DBOS on one PostgreSQL; NAME="steps:64 python dbos" selects some
 #: make bench-peers   compare dtssd with Redis, PostgreSQL, Gearman and beanstalkd, after unpacking their Debian
 #:                    packages; NAME="peers:redis,dtssd" selects some
 #: make bench-ha      measure failover and throughput on PostgreSQL, Redis and Raft; NAME="failover:10000" selects one

@@ -9,5 +9,5 @@ if ! command -v node >/dev/null || [ ! -d "$modules/typescript-eslint" ]; then
 	exit
 fi
 NODE_PATH=$modules node "$modules/eslint/bin/eslint.js" --max-warnings 0 -c tests/clients/typescript/eslint.config.cjs \
-	examples/typescript/src examples/typescript/tests tests/faults/disruptions/*.ts tests/bench/steady/driver.cjs \
+	examples/typescript/src examples/typescript/tests tests/faults/disruptions/*.ts tests/bench/steady/driver.cjs tests/bench/durable/driver.cjs tests/proof/durable/worker.mjs \
 	examples/typescript/prepare.cjs tests/clients/typescript/package.test.cjs tests/clients/interop/*.ts
