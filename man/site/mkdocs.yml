@@ -21,12 +21,12 @@ extra:
   generator: false
   # A page belongs to the first pattern that matches its file name.
   parts:
-    Guide: index.md first-steps.md cron.md workflows.md embedding.md engine.md jobs.md http.md cluster.md slurm.md production.md migrating.md how-it-works.md design.md
+    Guide: index.md first-steps.md cron.md workflows.md embedding.md engine.md jobs.md http.md durable.md cluster.md slurm.md production.md migrating.md how-it-works.md design.md
     Reference:
       Commands: dtss.1 dtss-*.1
       Daemons: dtssd.8 dtssd.conf.5 dtss-agent.8
       Guarantees: dtss_failure_model.7 dtss_caveats.7
-      Tasks: dtss_task_states.7 dtss_arrays.7 dtss_results.7 dtss_files.7 dtss_steps.7 dtss_containers.7 dtss_reasons.7 dtss_refusals.7 dtss_warnings.7
+      Tasks: dtss_task_states.7 dtss_arrays.7 dtss_results.7 dtss_files.7 dtss_steps.7 dtss_durable.7 dtss_containers.7 dtss_reasons.7 dtss_refusals.7 dtss_warnings.7
       Workflows: dtss_workflow.5 dtss_workflow.7 dtss_flow.7 dtss_runs.7 dtss_schedule.7
       Scheduling: dtss_scheduling.7 dtss_limits.7 dtss_fairness.7 dtss_planning.7
       Operation: dtss_security.7 dtss_web.7 dtss_cluster.7 dtss_cells.7 dtss_scaling.7 dtss_performance.7 dtss_versions.7

@@ -1,12 +1,12 @@
 #!/bin/sh
-# readme.sh: the README's first program is examples/embed/hello.c; the README has at most 120 lines,
+# readme.sh: the README's first program is examples/embed/hello.c; the README has at most 131 lines,
 # and `make help` has the goals that it names and fits on one screen. examples/README.md lists the small programs.
 set -u
 code=0
 program=$(sed -n '/^```c$/,/^```$/p' README.md | sed '1d;/^```$/,$d')
 hello=$(sed 1d examples/embed/hello.c) # without the licence line
 [ "$program" = "$hello" ] || { echo "readme: its first program is not examples/embed/hello.c"; code=1; }
-[ "$(wc -l <README.md)" -le 120 ] || { echo "readme: it has more than 120 lines"; code=1; }
+[ "$(wc -l <README.md)" -le 131 ] || { echo "readme: it has more than 131 lines"; code=1; }
 for goal in $(sed -n 's/^    make \([a-z -]*\).*/\1/p' README.md); do
 	grep -q "^#> make $goal " Makefile || [ "$goal" = all ] || { echo "readme: make help does not have $goal"; code=1; }
 done

@@ -86,6 +86,8 @@ export PYTHONPATH=$DTSS_PYTHON PYTEST_PLUGINS=dtss.testing PYTEST_DISABLE_PLUGIN
 export GOFLAGS= GOPROXY=off GOCACHE=$DTSS_BUILD/go/cache DTSS_PATH=jobs.db
 """
 
+DURABLE = [Step("dtss why 1", when="dtss ls --state delayed | grep -q publish")]
+
 WITHOUT_SYSTEMD = [Step("dtss cluster invite", then="dtss cluster invite | cut -d \\' -f 2 >invitation")]
 FIRST_TASK = [Step("sudo dtss run --on node1", when="dtss workers | grep -q ^node1.online")]
 CLUSTER = [
@@ -240,6 +242,7 @@ CHAPTERS = {
     "embedding": lambda: on_one_machine("embedding", EMBEDDING, STRICT_COMPILERS),
     "engine": engine,
     "jobs": lambda: available(shutil.which("go"), "go") and on_one_machine("jobs", JOBS, PACKAGES, "go build"),
+    "durable": lambda: on_one_machine("durable", DURABLE, PACKAGES),
     "cluster": cluster,
     "production": production,
     "how-it-works": lambda: on_one_machine("how-it-works", []),
