@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
-#include "core/driver.h"
 #include "sim/durable/durable.h"
 
 #define INVARIANT_OVERDUE_TICKS 3 /* A wake-up may need a tick of the engine. */
@@ -193,12 +192,26 @@ static void invariant_remove(struct durable *d, dtss_task_id task)
 	}
 }
 
+static void invariant_check_no_mailbox(struct durable *d)
+{
+	const struct dtss_mem *mem = &d->sim->arena.mem;
+	struct dtss_store *store = d->store.inner;
+	struct dtss_record_body *body;
+	const void *data;
+	size_t len;
+
+	while (store->ops->load(store, &data, &len) == 1) {
+		DTSS_ASSERT(dtss_record_decode(data, len, mem, &body) == 0);
+		if (body->kind == DTSS_RECORD_VALUE &&
+		    strncmp(body->u.value.name, INVARIANT_MAILBOX_PREFIX, strlen(INVARIANT_MAILBOX_PREFIX)) == 0)
+			sim_violate(d->sim, "S80", "a mailbox has outlived its job", len, 0);
+		dtss_record_free(body, mem);
+	}
+}
+
 void durable_check_end(struct durable *d)
 {
 	struct dtss_violation violation = { 0 };
-	const char *name = NULL;
-	const void *data;
-	size_t len;
 
 	for (struct durable_job *job = d->jobs; job < d->jobs + DURABLE_JOBS; job++) {
 		invariant_read_steps(d, job);
@@ -208,7 +221,5 @@ void durable_check_end(struct durable *d)
 		sim_violate(d->sim, "S76", "the engine's own check fails after durable jobs", 0, 0);
 	for (const struct durable_job *job = d->jobs; job < d->jobs + DURABLE_JOBS; job++)
 		invariant_remove(d, job->newest);
-	while (value_after(dtss_node_sched(d->scheduler), name, &name, &data, &len) == 0)
-		if (strncmp(name, INVARIANT_MAILBOX_PREFIX, strlen(INVARIANT_MAILBOX_PREFIX)) == 0)
-			sim_violate(d->sim, "S80", "a mailbox has outlived its job", len, 0);
+	invariant_check_no_mailbox(d);
 }
