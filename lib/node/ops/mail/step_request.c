@@ -98,7 +98,7 @@ static const struct dtss_task_spec *step_adopt(struct dtss_node *n, struct node_
 }
 
 /* Returns 1 if it has answered r, because the step has submitted its tasks before, or with an error. */
-static int step_recall(struct dtss_node *n, struct node_request *r, struct mail_submission *submission)
+static int step_find_submission(struct dtss_node *n, struct node_request *r, struct mail_submission *submission)
 {
 	uint8_t *known = keep_array(&r->keep, submission->count, sizeof *known);
 	int rc;
@@ -127,7 +127,8 @@ static void step_submit(struct dtss_node *n, struct dtss_time now, struct node_r
 	struct dtss_once once = { .size = sizeof once, .hash = submission.count };
 	char client[sizeof "dtss:step/18446744073709551615"];
 
-	if (step_begin(n, now, r, request.submitter.task, &submission.steps_from) || step_recall(n, r, &submission))
+	if (step_begin(n, now, r, request.submitter.task, &submission.steps_from) ||
+	    step_find_submission(n, r, &submission))
 		return;
 	(void)snprintf(client, sizeof client, "dtss:step/%llu", (unsigned long long)submission.first);
 	once.client = client;

@@ -71,7 +71,9 @@ static uint64_t jobs_poll_ms(const struct node_wait_jobs *w, struct dtss_time no
 
 static size_t jobs_polled_index(const struct node_wait_jobs *w)
 {
-	return (w->memory.polled + w->polls) % w->wait.job_count;
+	const size_t index = w->memory.polled + w->polls;
+
+	return index < w->wait.job_count ? index : index - w->wait.job_count;
 }
 
 /* An index that has no task yet gets none if its array is cancelled, so its end is not reported either. */
