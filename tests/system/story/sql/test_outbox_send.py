@@ -238,5 +238,4 @@ def test_a_reader_that_knows_no_messages_gets_none():
     outbox = Postgresql()
     outbox.server.stop()
     outbox.write(note(1, task=1), (HELD, None))
-    same(outbox.sql("SELECT row_id FROM dtss.outbox_read((SELECT epoch FROM dtss.head), '0', 0, '{}') WHERE row_id > 0"),
-         "2")
+    same(outbox.sql("SELECT row_id FROM dtss.head, dtss.outbox_read(epoch, '0', 0, '{}') WHERE row_id > 0"), "2")
