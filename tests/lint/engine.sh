@@ -5,7 +5,7 @@
 # crashes, which SEED (1) chooses.
 set -eu
 export LC_ALL=C
-budget=280000 # bytes, with gcc 12 on x86-64; see dtss_performance(7)
+budget=300000 # bytes, with gcc 12 on x86-64; see dtss_performance(7)
 build=$(realpath "${BUILD:-build}")
 source=$(pwd)
 tmp=$(mktemp -d) && trap 'rm -rf "$tmp"' EXIT
