@@ -142,6 +142,15 @@ static uint32_t operator_draw_control(struct durable *d, const struct durable_jo
 	return DTSS_REQUEST_GET;
 }
 
+static void operator_control(struct durable *d, struct durable_job *job)
+{
+	const uint32_t type = operator_draw_control(d, job);
+
+	if (type == DTSS_REQUEST_RELEASE) /* It may take effect without a response. */
+		job->state = DTSS_TASK_NEW;
+	operator_request(d, (struct dtss_request){ .type = type, .u.task = job->newest });
+}
+
 static void operator_act(struct durable *d)
 {
 	struct durable_job *job = &d->jobs[sim_choose(d->sim, DURABLE_JOBS)];
@@ -151,8 +160,7 @@ static void operator_act(struct durable *d)
 	if (job->first.v == 0)
 		operator_submit(d, job);
 	else if (action < 2)
-		operator_request(d,
-				 (struct dtss_request){ .type = operator_draw_control(d, job), .u.task = job->newest });
+		operator_control(d, job);
 	else if (action == 2)
 		operator_begin_send(d, job);
 }
@@ -196,8 +204,6 @@ static void operator_answered(struct durable *d, const struct dtss_answer *answe
 	} else if (answer->type == DTSS_REQUEST_RETRY) {
 		SOMETIMES(d->sim, SIM_PROBE_DURABLE_RETRIED);
 		job->newest = answer->u.retry;
-		job->state = DTSS_TASK_NEW;
-	} else if (answer->type == DTSS_REQUEST_RELEASE) {
 		job->state = DTSS_TASK_NEW;
 	}
 }
