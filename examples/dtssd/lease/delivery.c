@@ -287,7 +287,7 @@ void delivery_take_steps(struct delivery *d, const struct dtss_answer *answer)
 	size_t used;
 
 	if (answer->result == 0 && answer->u.log.len < FEW_STEPS_BYTES &&
-	    records_write(&d->steps, answer->u.log.data, answer->u.log.len, &used) == 0)
+	    records_write_json(&d->steps, answer->u.log.data, answer->u.log.len, &used) == 0)
 		d->has_steps = used == answer->u.log.len && !d->steps.failed;
 	if (d->has_steps && answer->u.log.len > 0)
 		journal_prepare(d, answer);

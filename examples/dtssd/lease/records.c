@@ -114,7 +114,7 @@ void record_write(struct text *t, const struct dtss_step_record *record)
 	json_write(t, &api_lease_record, &(struct lease_record){ .record = *record });
 }
 
-int records_write(struct text *t, const void *bytes, size_t len, size_t *ret_used)
+int records_write_json(struct text *t, const void *bytes, size_t len, size_t *ret_used)
 {
 	struct dtss_step_record record = { .size = sizeof record };
 	size_t used;

@@ -22,7 +22,7 @@ void record_write(struct text *t, const struct dtss_step_record *record);
  * Writes the whole records at the start of the bytes, separated by commas, and returns their length in ret_used. Returns 0, or
  * the error of dtss_step_record_decode() for a damaged record.
  */
-int records_write(struct text *t, const void *bytes, size_t len, size_t *ret_used);
+int records_write_json(struct text *t, const void *bytes, size_t len, size_t *ret_used);
 /*
  * Checks a record that json_read() has read from object, and completes read->record. text is that of the object. Returns as
  * json_read() does.

@@ -127,7 +127,7 @@ static void page_answered(struct exchange *x, const struct dtss_answer *answer)
 		return;
 	text_open(&t, '{');
 	text_put_open(&t, "steps", '[');
-	rc = records_write(&t, c->unread.bytes, c->unread.len, &used);
+	rc = records_write_json(&t, c->unread.bytes, c->unread.len, &used);
 	text_close(&t, ']');
 	if (has_more)
 		text_put_number(&t, "next", c->from + used);
