@@ -48,10 +48,10 @@ uint32_t dtss_node_cluster_release(const struct dtss_node *node)
 	return gate_has_marker(node->sched, GATE_MARKER) ? DTSS_RELEASE : GATE_LAST_RELEASE;
 }
 
-int node_gate_refuse(struct dtss_node *n, struct dtss_time now, struct node_request *r, uint32_t release,
-		     const char *feature)
+/* Returns 1 if it has answered r. A closed gate responds with error. */
+static int gate_stop(struct dtss_node *n, struct dtss_time now, struct node_request *r, int error, const char *feature)
 {
-	if (release <= GATE_LAST_RELEASE || gate_has_marker(n->sched, GATE_MARKER))
+	if (gate_has_marker(n->sched, GATE_MARKER))
 		return 0;
 	if (n->cluster == NULL) {
 		/* The request may still fail, so the marker needs an event of its own to be stored. */
@@ -62,13 +62,24 @@ int node_gate_refuse(struct dtss_node *n, struct dtss_time now, struct node_requ
 		return rc < 0;
 	}
 	if (gate_has_last_member(n->cluster))
-		node_answer_error(n, r, DTSS_E_UNSUPPORTED, feature,
+		node_answer_error(n, r, error, feature,
 				  "release " GATE_VERSION
 				  " on every scheduler; finish upgrading the cluster (see dtss cluster status)");
 	else
-		node_answer_error(n, r, DTSS_E_UNSUPPORTED, feature,
+		node_answer_error(n, r, error, feature,
 				  "a completed upgrade to " GATE_VERSION "; try again in 10 seconds");
 	return 1;
+}
+
+int node_gate_refuse(struct dtss_node *n, struct dtss_time now, struct node_request *r, uint32_t release,
+		     const char *feature)
+{
+	return release > GATE_LAST_RELEASE && gate_stop(n, now, r, DTSS_E_UNSUPPORTED, feature);
+}
+
+int node_gate_postpone(struct dtss_node *n, struct dtss_time now, struct node_request *r, const char *feature)
+{
+	return gate_stop(n, now, r, DTSS_E_BUSY, feature);
 }
 
 /* Returns the time since a member that is older than the last release has registered, or UINT64_MAX if there is none. */

@@ -30,6 +30,11 @@ struct node_request;
  */
 int node_gate_refuse(struct dtss_node *n, struct dtss_time now, struct node_request *r, uint32_t release,
 		     const char *feature);
+/*
+ * The same for a request of a running job, which a refusal would fail. The error is DTSS_E_BUSY, so the worker repeats the
+ * request as in an outage.
+ */
+int node_gate_postpone(struct dtss_node *n, struct dtss_time now, struct node_request *r, const char *feature);
 
 /*
  * Returns 1 if the standby, which must have loaded the store, may ask for the leader lease. A member that is older than the last

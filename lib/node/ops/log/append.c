@@ -137,7 +137,7 @@ static void append_begin_steps(struct dtss_node *n, struct dtss_time now, struct
 		node_answer_invalid(n, r, "data", "whole step records");
 	else if (!is_new || view->has_new_steps)
 		append_write_requested(n, r);
-	else if (!node_gate_refuse(n, now, r, DTSS_RELEASE, "steps"))
+	else if (!node_gate_postpone(n, now, r, "steps"))
 		append_write_after_commit(n, r, node_engine_new_steps(n, now, r->task));
 }
 

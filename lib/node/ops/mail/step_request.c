@@ -46,7 +46,7 @@ static int step_begin(struct dtss_node *n, struct dtss_time now, struct node_req
 {
 	int rc;
 
-	if (node_gate_refuse(n, now, r, DTSS_RELEASE, "steps"))
+	if (node_gate_postpone(n, now, r, "steps"))
 		return 1;
 	rc = node_engine_steps_begin(n, now, job, ret_steps_from);
 	if (rc < 0)
@@ -64,6 +64,8 @@ static void step_send(struct dtss_node *n, struct dtss_time now, struct node_req
 		if (step_begin(n, now, r, request.submitter.task, &steps_from))
 			return;
 		send.key = step_key(r, request.submitter.step, steps_from);
+	} else if (node_gate_postpone(n, now, r, "messages")) {
+		return;
 	}
 	request.u.send = &send;
 	request.submitter = (struct dtss_submitter){ 0 };

@@ -41,7 +41,7 @@ void node_op_wait(struct dtss_node *n, struct dtss_time now, struct node_request
 		node_answer_engine(n, r, rc, dtss_sched_seq(n->sched));
 		return;
 	}
-	if (node_gate_refuse(n, now, r, DTSS_RELEASE, "waits"))
+	if (node_gate_postpone(n, now, r, "waits"))
 		return;
 	if (wait.job_count > 0)
 		node_wait_jobs(n, now, r, &wait);

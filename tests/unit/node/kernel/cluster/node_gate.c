@@ -177,6 +177,7 @@ START_TEST(waits_and_messages_are_refused_beside_the_last_release)
 	struct dtss_wait wait = { .size = sizeof wait, .step = "receive", .message_name = "go" };
 	const struct dtss_request requests[] = { { sizeof requests[0], .type = DTSS_REQUEST_SEND, .u.send = &send },
 						 { sizeof requests[0], .type = DTSS_REQUEST_WAIT, .u.wait = &wait } };
+	const int errors[] = { DTSS_E_UNSUPPORTED, DTSS_E_BUSY };
 	struct dtss_work work;
 
 	write_unmarked_store();
@@ -188,7 +189,7 @@ START_TEST(waits_and_messages_are_refused_beside_the_last_release)
 	}
 	send.task = wait.task = work.task;
 	wait.fence = work.fence;
-	ck_assert_int_eq(node_call(a->node, peers_now(&p), &requests[_i], NULL), DTSS_E_UNSUPPORTED);
+	ck_assert_int_eq(node_call(a->node, peers_now(&p), &requests[_i], NULL), errors[_i]);
 	ck_assert(!mail_exists(a->node->sched, work.task));
 }
 END_TEST

@@ -1,0 +1,100 @@
+# SPDX-License-Identifier: MIT
+"""What many waits and many sleeping jobs cost. WAITS and SLEEPERS set their numbers."""
+import os
+import sqlite3
+import time
+from pathlib import Path
+
+import pytest
+from harness import Scheduler, Site, set_wait_limit, until
+
+WAITS = int(os.environ.get("WAITS") or 1100)  # A job may have only 1,000 attempts.
+SLEEPERS = int(os.environ.get("SLEEPERS") or 10000)
+TOKEN = "0123456789abcdef0123456789abcdef"
+IDLE_S = 3
+JOBS = """
+import os
+import dtss
+
+q = dtss.open(os.environ["QUEUE"])
+
+@q.task(name="count", durable=True)
+def count(waits):
+    for _ in range(waits):
+        dtss.sleep(0.001)
+    return waits
+
+@q.task(name="nap", durable=True)
+def nap():
+    dtss.sleep(86400)
+"""
+set_wait_limit(900)
+
+
+@pytest.fixture
+def site(tmp_path):
+    with Site(tmp_path, {**os.environ, "PYTHONPATH": os.environ["DTSS_PYTHON"], "DTSS_TOKEN": TOKEN}) as site:
+        site.write("jobs.py", JOBS)
+        yield site
+
+
+def start(site, store):
+    scheduler = Scheduler(f"sqlite:{store}", site=site, token=TOKEN)
+    site.env["QUEUE"] = scheduler.link
+    return scheduler, site.spawn("python3", "-B", "-m", "dtss", "work", "jobs:q", merge=True)
+
+
+def python(site, code):
+    return site.spawn("python3", "-B", "-c", "import jobs; " + code).finish()[0]
+
+
+def resident_bytes(process):
+    return int(Path(f"/proc/{process.pid}/statm").read_text().split()[1]) * os.sysconf("SC_PAGE_SIZE")
+
+
+def cpu_seconds(process):
+    fields = Path(f"/proc/{process.pid}/stat").read_text().rpartition(")")[2].split()
+    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+
+
+def stored_bytes_after(site, waits):
+    """Return the size of a store, including its history of events, in which one job has waited so often."""
+    scheduler, worker = start(site, f"{waits}.db")
+    assert python(site, f"print(jobs.count.submit({waits}).result())") == f"{waits}\n"
+    assert len(scheduler.call("/tasks/1")["attempts"]) == 2
+    worker.stop()
+    scheduler.stop()
+    database = sqlite3.connect(site.path / f"{waits}.db")
+    database.execute("VACUUM")
+    database.close()
+    return (site.path / f"{waits}.db").stat().st_size
+
+
+def test_the_stored_size_grows_linearly_with_the_waits(site):
+    few = WAITS // 4
+    empty, small, large = (stored_bytes_after(site, waits) for waits in (2, few, WAITS))
+    print(f"durable: a wait takes {(small - empty) // few} stored bytes after {few} waits, "
+          f"and {(large - empty) // WAITS} after {WAITS}")
+    assert (large - empty) / WAITS <= 1.25 * (small - empty) / few
+
+
+def put_to_sleep(site, scheduler, count, total):
+    python(site, f"[jobs.nap.submit_many([()] * 1000) for _ in range({count // 1000})]")
+    until(lambda: scheduler.call("/stats")["tasks"]["delayed"] == total, "all jobs sleep")
+
+
+def test_sleeping_jobs_cost_little_memory_and_no_time(site):
+    scheduler, worker = start(site, "sleepers.db")
+    processes = scheduler.process, worker
+    warm_up = 5000  # These fill the caches and buffers, whose sizes are fixed.
+    put_to_sleep(site, scheduler, warm_up, warm_up)
+    before = list(map(resident_bytes, processes))
+    put_to_sleep(site, scheduler, SLEEPERS, warm_up + SLEEPERS)
+    in_scheduler, in_worker = ((resident_bytes(process) - size) // SLEEPERS for process, size in zip(processes, before))
+    busy = sum(map(cpu_seconds, processes))
+    time.sleep(IDLE_S)
+    busy = sum(map(cpu_seconds, processes)) - busy
+    print(f"durable: each of {SLEEPERS} sleeping jobs takes {in_scheduler} bytes in dtssd and {in_worker} in the worker; "
+          f"both used {busy:.2f} s of CPU time in {IDLE_S} s")
+    assert in_scheduler <= 3000 and in_worker <= 100
+    assert len(os.listdir(f"/proc/{worker.pid}/task")) < 50
