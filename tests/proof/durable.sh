@@ -1,6 +1,7 @@
 #!/bin/sh
 # SPDX-License-Identifier: MIT
 # durable.sh: make check-durable at full size, with every language on every store. SEED (the current time) chooses the kills.
+# The tests mostly wait for failovers, so JOBS (4) of them run at once.
 set -u
 BUILD=${BUILD:-build} MAKE=${MAKE:-make}
 log=$BUILD/proof/durable.log

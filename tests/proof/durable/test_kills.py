@@ -6,23 +6,24 @@ Each worker.* runs the same workflow: a step, a sleep, three children, two messa
 their number, SEED chooses the kills, and PAIRS=all runs every language on every store.
 """
 import collections
-import json
 import os
 import random
 import time
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
 from cluster import Cluster
 from deployment import ADMIN, KINDS, PrivateDeployment
 from harness import BUILD, Client, until
+from harness.checks import wait_limit
 from harness.needs import need
 
 HERE = Path(__file__).resolve().parent
 WORKFLOWS = int(os.environ.get("WORKFLOWS") or 60)
 SEED = int(os.environ.get("SEED") or 1)
 WORKERS, SLOTS = 2, 8
-WAVE = 20  # A process is killed after each wave of this many submissions.
+WAVE = 20  # One process is killed during each wave of this many submissions.
 CONFIG = "lease_ms = 4000\nsuspicious_ms = 2000\noffline_ms = 3000\nheartbeat_ms = 500\n"
 COMMANDS = {
     "python": ["python3", "-B", HERE / "worker.py"],
@@ -51,17 +52,12 @@ class Schedulers:
     def leader(self):
         return next((member for member in self.members if member.leads()), None)
 
-    def kill_leader(self):
-        leader = until(self.leader, "a scheduler leads")
-        leader.kill()
-        leader.start()
-
     def call(self, path, body=None):
         """Repeat a request until a scheduler has decided it. Return the status and the response."""
         def decide():
             for client in self.clients:
                 status, response = client.probe(path, body)
-                if 0 < status < 500:
+                if 0 < status < 500 and status != 307:
                     return status, response
         return until(decide, f"a response to {path}")
 
@@ -70,30 +66,45 @@ class Trial:
     def __init__(self, site, language):
         self.site, self.language, self.random = site, language, random.Random(SEED)
         self.schedulers = Schedulers(site)
-        self.workers = [self.start_worker() for _ in range(WORKERS)]
-        self.ids, self.unsent, self.kills = [], {}, collections.Counter()
+        self.workers = [self.start_worker(index) for index in range(WORKERS)]
+        self.ids, self.unsent, self.kills, self.lost_runs = [], {}, collections.Counter(), 0
 
-    def start_worker(self):
+    def start_worker(self, index):
         clients = self.schedulers.clients
         address = ",".join(client.url for client in clients) if self.language == "typescript" else \
             "dtss://" + ",".join(client.url.removeprefix("http://") for client in clients)
         env = {"PYTHONPATH": os.environ["DTSS_PYTHON"], "DTSS_TYPESCRIPT": str(BUILD / "typescript")}
-        return self.site.spawn(*COMMANDS[self.language], address, "effects", env=env, merge=True).prints("ready")
+        return self.site.spawn(*COMMANDS[self.language], address, f"effects{index}", env=env, merge=True).prints("ready")
 
-    def kill(self, number):
-        """Every third kill is that of the leader."""
-        if number % 3 == 1:
+    def count_effects(self):
+        return [self.site.read(f"effects{index}").count("\n") for index in range(WORKERS)]
+
+    def await_effects(self, total):
+        """Return the worker with the most new effects, as soon as there are that many in all. It is probably busy."""
+        give_up, before = time.monotonic() + wait_limit(), self.count_effects()
+        while sum(counts := self.count_effects()) < total:
+            assert time.monotonic() < give_up, "the workflows make no progress"
+            before = counts
+            time.sleep(0.001)  # The pauses of until() are longer than a run.
+        return max(range(WORKERS), key=lambda index: counts[index] - before[index])
+
+    def kill(self, wave, effects):
+        """Kill a process once there are that many effects. Every third kill is that of the leader."""
+        leader = until(self.schedulers.leader, "a scheduler leads")
+        index = self.await_effects(effects)
+        if wave % 3 == 1:
             self.kills["schedulers"] += 1
-            self.schedulers.kill_leader()
+            leader.kill()
+            leader.start()
             return
         self.kills["workers"] += 1
-        index = self.random.randrange(WORKERS)
         assert self.workers[index].poll() is None, self.workers[index].log()
         self.workers[index].kill()
-        self.workers[index] = self.start_worker()
+        self.workers[index] = self.start_worker(index)
 
     def submit(self, n):
-        task = {"name": "order", "key": f"order{n}", "payload": json.dumps({"n": n}), "retry": {"lost_max": 1000}}
+        task = {"handler": "order", "key": f"order{n}", "args": {"n": n}, "retry": {"lost_max": 1000},
+                "python": self.language == "python"}
         status, response = self.schedulers.call("/tasks", task)
         assert status < 300, response
         self.ids.append(response["id"])
@@ -104,22 +115,29 @@ class Trial:
         n = self.random.choice(list(self.unsent))
         value = self.unsent[n].pop(0)
         message = {"task_key": f"order{n}", "name": "add", "value": value, "key": f"add{value}"}
-        is_last = not self.unsent[n]
-        for _ in range(1 if is_last else self.random.choice([1, 2])):
+        for _ in range(self.random.choice([1, 2])):
             status, response = self.schedulers.call("/messages", message)
             assert status < 300, response
-        if is_last:
+        if not self.unsent[n]:
             del self.unsent[n]
 
+    def feed(self, numbers):
+        for n in numbers:
+            self.submit(n)
+            for _ in range(self.random.randrange(5)):
+                if self.unsent:
+                    self.send_one()
+
     def run(self):
-        for wave, first in enumerate(range(0, WORKFLOWS, WAVE)):
-            for n in range(first, min(first + WAVE, WORKFLOWS)):
-                self.submit(n)
-                for _ in range(self.random.randrange(4)):
-                    if self.unsent:
-                        self.send_one()
-            time.sleep(self.random.uniform(0, 0.2))  # This chooses the moment of the kill.
-            self.kill(wave)
+        """Another thread kills, so that a kill can also interrupt a submission or a send."""
+        with ThreadPoolExecutor(1) as killer:
+            for wave, first in enumerate(range(0, WORKFLOWS, WAVE)):
+                numbers = range(first, min(first + WAVE, WORKFLOWS))
+                # Each workflow has four effects before it needs a message.
+                effects = sum(self.count_effects()) + self.random.randint(1, 4 * len(numbers))
+                kill = killer.submit(self.kill, wave, effects)
+                self.feed(numbers)
+                kill.result()
         while self.unsent:
             self.send_one()
 
@@ -129,6 +147,7 @@ class Trial:
             return task["state"] in ("succeeded", "failed", "quarantined") and task
         task = until(finished, lambda: self.schedulers.call(f"/tasks/{self.ids[n]}/why"))
         assert task["state"] == "succeeded", task
+        self.lost_runs += task.get("lost_count", 0)
         return self.schedulers.call(f"/tasks/{self.ids[n]}/result")[1]
 
 
@@ -153,12 +172,14 @@ def test_workflows_survive_kills(language, kind, tmp_path):
         trial.run()
         results = [trial.result(n) for n in range(WORKFLOWS)]
         effects = collections.defaultdict(lambda: collections.defaultdict(list))
-        for line in site.read("effects").splitlines():
+        for line in "".join(site.read(f"effects{index}") for index in range(WORKERS)).splitlines():
             name, n, *values = line.split()
             effects[int(n)][name].append(tuple(values))
         repeated = sum(check_workflow(n, results[n], effects[n]) for n in range(WORKFLOWS))
         # Only a step that was running at a kill may repeat. A dead scheduler can cost every worker its leases.
         assert repeated <= SLOTS * (trial.kills["workers"] + WORKERS * trial.kills["schedulers"])
-        print(f"durable: {language} on {kind}: {WORKFLOWS} workflows were right after kills of {trial.kills['workers']} "
-              f"workers and {trial.kills['schedulers']} schedulers, which repeated {repeated} steps")
+        assert trial.lost_runs >= trial.kills["workers"] // 10, "the kills must hit running workflows"
+        print(f"durable: {language} on {kind}: {WORKFLOWS} workflows were right after kills of "
+              f"{trial.kills['workers']} workers and {trial.kills['schedulers']} schedulers, "
+              f"which ended {trial.lost_runs} of their runs and repeated {repeated} steps")
         site.close()

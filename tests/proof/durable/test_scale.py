@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
 """What many waits and many sleeping jobs cost. WAITS and SLEEPERS set their numbers."""
+import functools
 import os
 import sqlite3
 import time
@@ -7,11 +8,14 @@ from pathlib import Path
 
 import pytest
 from harness import Scheduler, Site, set_wait_limit, until
+from harness.checks import wait_limit
 
 WAITS = int(os.environ.get("WAITS") or 1100)  # A job may have only 1,000 attempts.
 SLEEPERS = int(os.environ.get("SLEEPERS") or 10000)
 TOKEN = "0123456789abcdef0123456789abcdef"
-IDLE_S = 3
+IDLE_S = 2
+IDLE_CPU_S = 0.05  # for heartbeats, and the rounding to clock ticks
+NOISE_BYTES = 4 << 20  # Allocators take memory from the system in blocks.
 JOBS = """
 import os
 import dtss
@@ -28,11 +32,12 @@ def count(waits):
 def nap():
     dtss.sleep(86400)
 """
-set_wait_limit(900)
 
 
 @pytest.fixture
-def site(tmp_path):
+def site(tmp_path, request):
+    request.addfinalizer(functools.partial(set_wait_limit, wait_limit()))
+    set_wait_limit(max(120, WAITS // 4, SLEEPERS // 100))
     with Site(tmp_path, {**os.environ, "PYTHONPATH": os.environ["DTSS_PYTHON"], "DTSS_TOKEN": TOKEN}) as site:
         site.write("jobs.py", JOBS)
         yield site
@@ -80,7 +85,7 @@ def test_the_stored_size_grows_linearly_with_the_waits(site):
 
 def put_to_sleep(site, scheduler, count, total):
     python(site, f"[jobs.nap.submit_many([()] * 1000) for _ in range({count // 1000})]")
-    until(lambda: scheduler.call("/stats")["tasks"]["delayed"] == total, "all jobs sleep")
+    until(lambda: scheduler.call("/stats")["live"]["delayed"] == total, "all jobs sleep")
 
 
 def test_sleeping_jobs_cost_little_memory_and_no_time(site):
@@ -90,11 +95,18 @@ def test_sleeping_jobs_cost_little_memory_and_no_time(site):
     put_to_sleep(site, scheduler, warm_up, warm_up)
     before = list(map(resident_bytes, processes))
     put_to_sleep(site, scheduler, SLEEPERS, warm_up + SLEEPERS)
-    in_scheduler, in_worker = ((resident_bytes(process) - size) // SLEEPERS for process, size in zip(processes, before))
-    busy = sum(map(cpu_seconds, processes))
-    time.sleep(IDLE_S)
-    busy = sum(map(cpu_seconds, processes)) - busy
-    print(f"durable: each of {SLEEPERS} sleeping jobs takes {in_scheduler} bytes in dtssd and {in_worker} in the worker; "
-          f"both used {busy:.2f} s of CPU time in {IDLE_S} s")
-    assert in_scheduler <= 3000 and in_worker <= 100
+    in_scheduler, in_worker = (resident_bytes(process) - size for process, size in zip(processes, before))
+    assert in_scheduler <= 3000 * SLEEPERS + NOISE_BYTES and in_worker <= NOISE_BYTES
     assert len(os.listdir(f"/proc/{worker.pid}/task")) < 50
+
+    busy = []
+
+    def is_idle():
+        start_s = sum(map(cpu_seconds, processes))
+        time.sleep(IDLE_S)
+        busy.append(sum(map(cpu_seconds, processes)) - start_s)
+        return busy[-1] <= IDLE_CPU_S
+
+    until(is_idle, lambda: f"both processes are idle, after {busy}", seconds=60)
+    print(f"durable: each of {SLEEPERS} sleeping jobs takes {in_scheduler // SLEEPERS} bytes in dtssd and "
+          f"{in_worker // SLEEPERS} in the worker; both used {busy[-1]:.2f} s of CPU time in {IDLE_S} s")

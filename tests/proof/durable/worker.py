@@ -2,7 +2,7 @@
 """
 The Python worker of the proof of durable jobs: worker.py ADDRESS EFFECTS_FILE
 
-The driver submits `order` with the payload {"n":N} and the tag "order(n)".
+The driver submits `order` as a Python task with the arguments {"n":N}.
 """
 from __future__ import annotations
 
