@@ -2,8 +2,8 @@
 """
 Durable workflows finish with the right effects while their workers and schedulers are killed at random.
 
-Each worker.* runs the same workflow: a step, a sleep, three children, two messages, a timeout, and a saga. WORKFLOWS sets
-their number, SEED chooses the kills, and PAIRS=all runs every language on every store.
+Each worker.* runs the same workflow: a step, a sleep, three children, two messages, a timeout, and a saga. WORKFLOWS
+sets their number, SEED chooses the kills, and PAIRS=all runs every language on every store.
 """
 import collections
 import os
@@ -74,7 +74,8 @@ class Trial:
         address = ",".join(client.url for client in clients) if self.language == "typescript" else \
             "dtss://" + ",".join(client.url.removeprefix("http://") for client in clients)
         env = {"PYTHONPATH": os.environ["DTSS_PYTHON"], "DTSS_TYPESCRIPT": str(BUILD / "typescript")}
-        return self.site.spawn(*COMMANDS[self.language], address, f"effects{index}", env=env, merge=True).prints("ready")
+        worker = self.site.spawn(*COMMANDS[self.language], address, f"effects{index}", env=env, merge=True)
+        return worker.prints("ready")
 
     def count_effects(self):
         return [self.site.read(f"effects{index}").count("\n") for index in range(WORKERS)]
@@ -111,7 +112,7 @@ class Trial:
         self.unsent[n] = [n + 1, n + 2]
 
     def send_one(self):
-        """Send the next message of a random workflow, sometimes twice. It may arrive before, during or after its wait."""
+        """Send the next message of a random workflow, sometimes twice. It may arrive before or during its wait."""
         n = self.random.choice(list(self.unsent))
         value = self.unsent[n].pop(0)
         message = {"task_key": f"order{n}", "name": "add", "value": value, "key": f"add{value}"}

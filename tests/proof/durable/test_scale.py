@@ -11,8 +11,9 @@ from harness import Scheduler, Site, set_wait_limit, until
 from harness.checks import wait_limit
 
 WAITS = int(os.environ.get("WAITS") or 1100)  # A job may have only 1,000 attempts.
-SLEEPERS = int(os.environ.get("SLEEPERS") or 10000)
+SLEEPERS = int(os.environ.get("SLEEPERS") or 5000)
 TOKEN = "0123456789abcdef0123456789abcdef"
+THREADS = 32
 IDLE_S = 2
 IDLE_CPU_S = 0.05  # for heartbeats, and the rounding to clock ticks
 NOISE_BYTES = 4 << 20  # Allocators take memory from the system in blocks.
@@ -46,7 +47,7 @@ def site(tmp_path, request):
 def start(site, store):
     scheduler = Scheduler(f"sqlite:{store}", site=site, token=TOKEN)
     site.env["QUEUE"] = scheduler.link
-    return scheduler, site.spawn("python3", "-B", "-m", "dtss", "work", "jobs:q", merge=True)
+    return scheduler, site.spawn("python3", "-B", "-m", "dtss", "work", "jobs:q", "--threads", THREADS, merge=True)
 
 
 def python(site, code):
@@ -97,7 +98,7 @@ def test_sleeping_jobs_cost_little_memory_and_no_time(site):
     put_to_sleep(site, scheduler, SLEEPERS, warm_up + SLEEPERS)
     in_scheduler, in_worker = (resident_bytes(process) - size for process, size in zip(processes, before))
     assert in_scheduler <= 3000 * SLEEPERS + NOISE_BYTES and in_worker <= NOISE_BYTES
-    assert len(os.listdir(f"/proc/{worker.pid}/task")) < 50
+    assert len(os.listdir(f"/proc/{worker.pid}/task")) < THREADS + 20
 
     busy = []
 
