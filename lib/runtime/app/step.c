@@ -144,7 +144,7 @@ int dtss_job_step(struct dtss_job *job, const char *name, int (*function)(struct
 
 int dtss_job_recall(struct dtss_job *job, const char *step, void **ret_value, size_t *ret_len)
 {
-	const struct dtss_step_record *record;
+	const struct dtss_step_record *record = NULL;
 	struct hub_problem problem;
 	int rc;
 

@@ -8,6 +8,17 @@
 #define CLUSTER_FREEZE_TICKS_MAX 80 /* two leases */
 #define CLUSTER_STORE_FAULT_TICKS_MAX 6
 
+/* If the simulator itself runs out of memory, *ret_node is NULL, and the simulation ends before the next tick. */
+static void cluster_open(struct durable *d, struct dtss_node **ret_node, const struct dtss_node_config *cfg)
+{
+	int error;
+
+	*ret_node = NULL;
+	error = dtss_node_open(ret_node, cfg, d->now);
+	DTSS_ASSERT(error == 0 || error == DTSS_E_NOMEM);
+	d->sim->arena.failed |= error != 0;
+}
+
 static void cluster_start_scheduler(struct durable *d)
 {
 	static const struct dtss_retention_rule rule = { .queue = DURABLE_CHILD_QUEUE, .age_ms = 1 };
@@ -29,8 +40,8 @@ static void cluster_start_scheduler(struct durable *d)
 	for (struct durable_worker *w = d->workers; w < d->workers + DURABLE_WORKERS; w++)
 		w->wire.guest = NULL;
 	cfg.trace = mirror_open(d->sim, &d->mirror);
-	DTSS_ASSERT(dtss_node_open(&d->scheduler, &cfg, d->now) == 0);
-	if (d->has_retention)
+	cluster_open(d, &d->scheduler, &cfg);
+	if (d->scheduler && d->has_retention)
 		DTSS_ASSERT(dtss_node_retention(d->scheduler, &retention) == 0);
 }
 
@@ -42,7 +53,8 @@ static void cluster_start_worker(struct durable *d, struct durable_worker *w)
 
 	*w = (struct durable_worker){ 0 };
 	direct_wire_init(&w->wire, &d->scheduler, &d->now);
-	DTSS_ASSERT(dtss_node_open(&w->node, &cfg, d->now) == 0);
+	if (d->scheduler)
+		cluster_open(d, &w->node, &cfg);
 }
 
 /* The scheduler may or may not learn that the process has ended. */
@@ -95,7 +107,6 @@ static void cluster_tick(struct durable *d)
 {
 	d->now.mono_ns += DURABLE_TICK_NS;
 	d->now.wall_ns += (int64_t)DURABLE_TICK_NS;
-	cluster_end_store_fault(d);
 	for (struct durable_worker *w = d->workers; w < d->workers + DURABLE_WORKERS; w++) {
 		if (w->frozen_ticks > 0)
 			w->frozen_ticks--;
@@ -125,14 +136,18 @@ static void cluster_run(struct durable *d)
 	struct sim *s = d->sim;
 	const uint64_t ticks_per_fault = 6 + sim_choose(s, 60);
 
+	if (s->arena.failed)
+		return;
 	for (uint32_t tick = 0; !durable_is_finished(d) || d->store_fault_ticks > 0; tick++) {
-		if (s->violation.id || !arena_ready(&s->arena))
-			return;
 		if (tick == CLUSTER_FAULT_TICKS + CLUSTER_TAIL_TICKS)
 			sim_violate(s, "S76", "a durable job never finishes", 0, 0);
 		d->has_faults = tick < CLUSTER_FAULT_TICKS;
 		if (d->has_faults && sim_choose(s, ticks_per_fault) == ticks_per_fault - 1)
 			cluster_inject_fault(d);
+		else
+			cluster_end_store_fault(d);
+		if (s->violation.id || !arena_ready(&s->arena))
+			return;
 		durable_operate(d);
 		cluster_tick(d);
 		durable_check_tick(d);

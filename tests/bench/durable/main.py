@@ -3,9 +3,11 @@
 Durable workflows beside DBOS, on one PostgreSQL server that syncs every commit.
 
 steps:N   N workflows at once, each of 200 steps that add 1 to a number: steps per second, from submission to result.
-resume:N  One workflow runs N steps, and then receives 21 messages: the median time from a send to the code after its receive.
+resume:N  One workflow runs N steps, and then receives 21 messages: the median time from a send to the code after
+          its receive.
 
-In each system, one process submits, sends and runs the workflows. The systems take turns, and the median of the runs counts.
+In each system, one process submits, sends and runs the workflows. The systems take turns, and the median of
+the runs counts.
 """
 from __future__ import annotations
 
