@@ -52,6 +52,7 @@ static void *arena_chunk(struct sim_arena *a, size_t size)
 {
 	struct sim_chunk *chunk = a->from->alloc(a->from->ctx, sizeof *chunk + size);
 
+	a->failed |= chunk == NULL;
 	if (!chunk)
 		return NULL;
 	chunk->size = sizeof *chunk + size;
@@ -104,9 +105,9 @@ static void *arena_own(struct sim_arena *a, size_t size)
 {
 	void *block = a->from->alloc(a->from->ctx, size);
 
+	a->failed |= block == NULL;
 	if (block || !ARENA_CHECKED)
 		return block;
-	a->failed = 1;
 	return arena_cut(a, (size + ARENA_STEP - 1) / ARENA_STEP * ARENA_STEP);
 }
 
@@ -141,10 +142,7 @@ void *arena_alloc(struct sim_arena *a, size_t size)
 
 void *arena_alloc_large(struct sim_arena *a, size_t size)
 {
-	void *block = arena_get(a, size);
-
-	a->failed |= block == NULL;
-	return block;
+	return arena_get(a, size);
 }
 
 void arena_free(struct sim_arena *a, void *block, size_t size)

@@ -15,8 +15,7 @@ static void cluster_open(struct durable *d, struct dtss_node **ret_node, const s
 
 	*ret_node = NULL;
 	error = dtss_node_open(ret_node, cfg, d->now);
-	DTSS_ASSERT(error == 0 || error == DTSS_E_NOMEM);
-	d->sim->arena.failed |= error != 0;
+	DTSS_ASSERT(error == 0 || d->sim->arena.failed);
 }
 
 static void cluster_start_scheduler(struct durable *d)
