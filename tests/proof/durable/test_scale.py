@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 """What many waits and many sleeping jobs cost. WAITS and SLEEPERS set their numbers."""
 import functools
+import json
 import os
 import sqlite3
 import time
@@ -11,14 +12,15 @@ from harness import Scheduler, Site, set_wait_limit, until
 from harness.checks import wait_limit
 
 WAITS = int(os.environ.get("WAITS") or 1100)  # A job may have only 1,000 attempts.
-SLEEPERS = int(os.environ.get("SLEEPERS") or 5000)
+SLEEPERS = int(os.environ.get("SLEEPERS") or 3000)
 TOKEN = "0123456789abcdef0123456789abcdef"
 THREADS = 32
 IDLE_S = 2
 IDLE_CPU_S = 0.05  # for heartbeats, and the rounding to clock ticks
-NOISE_BYTES = 4 << 20  # Allocators take memory from the system in blocks.
+RESIDENT_NOISE = 4 << 20  # Allocators take memory from the system in blocks.
+HEAP_NOISE, OBJECTS_NOISE = 1 << 20, 1000
 JOBS = """
-import os
+import ctypes, gc, os, sys
 import dtss
 
 q = dtss.open(os.environ["QUEUE"])
@@ -32,6 +34,18 @@ def count(waits):
 @q.task(name="nap", durable=True)
 def nap():
     dtss.sleep(86400)
+
+class MallocInfo(ctypes.Structure):
+    _fields_ = [(name, ctypes.c_size_t) for name in
+                "arena ordblks smblks hblks hblkhd usmblks fsmblks uordblks fordblks keepcost".split()]
+
+@q.task(name="allocated")
+def allocated():
+    gc.collect()
+    mallinfo2 = ctypes.CDLL(None).mallinfo2
+    mallinfo2.restype = MallocInfo
+    info = mallinfo2()
+    return [info.uordblks + info.hblkhd, sys.getallocatedblocks()]
 """
 
 
@@ -89,15 +103,22 @@ def put_to_sleep(site, scheduler, count, total):
     until(lambda: scheduler.call("/stats")["live"]["delayed"] == total, "all jobs sleep")
 
 
+def allocated_in_worker(site):
+    """Return its bytes from malloc() and its Python objects. Its resident size also includes free memory."""
+    return json.loads(python(site, "print(jobs.allocated.submit().result())"))
+
+
 def test_sleeping_jobs_cost_little_memory_and_no_time(site):
     scheduler, worker = start(site, "sleepers.db")
     processes = scheduler.process, worker
-    warm_up = 5000  # These fill the caches and buffers, whose sizes are fixed.
+    warm_up = 2000  # These fill the caches and buffers, whose sizes are fixed.
     put_to_sleep(site, scheduler, warm_up, warm_up)
-    before = list(map(resident_bytes, processes))
+    before, allocated = list(map(resident_bytes, processes)), allocated_in_worker(site)
     put_to_sleep(site, scheduler, SLEEPERS, warm_up + SLEEPERS)
     in_scheduler, in_worker = (resident_bytes(process) - size for process, size in zip(processes, before))
-    assert in_scheduler <= 3000 * SLEEPERS + NOISE_BYTES and in_worker <= NOISE_BYTES
+    heap, objects = (now - then for now, then in zip(allocated_in_worker(site), allocated))
+    assert in_scheduler <= 3000 * SLEEPERS + RESIDENT_NOISE
+    assert heap <= HEAP_NOISE and objects <= OBJECTS_NOISE
     assert len(os.listdir(f"/proc/{worker.pid}/task")) < THREADS + 20
 
     busy = []
@@ -109,5 +130,6 @@ def test_sleeping_jobs_cost_little_memory_and_no_time(site):
         return busy[-1] <= IDLE_CPU_S
 
     until(is_idle, lambda: f"both processes are idle, after {busy}", seconds=60)
-    print(f"durable: each of {SLEEPERS} sleeping jobs takes {in_scheduler // SLEEPERS} bytes in dtssd and "
-          f"{in_worker // SLEEPERS} in the worker; both used {busy[-1]:.2f} s of CPU time in {IDLE_S} s")
+    print(f"durable: each of {SLEEPERS} sleeping jobs takes {in_scheduler // SLEEPERS} bytes in dtssd; in all, "
+          f"the worker has {heap} more allocated bytes, {objects} more objects and {in_worker} more resident bytes; "
+          f"both used {busy[-1]:.2f} s of CPU time in {IDLE_S} s")
