@@ -60,6 +60,8 @@ static int find_ref(void *ctx, const char *ref, uint64_t *ret_task)
 	struct outbox_table *table = lookup->table;
 	int done = outbox_ledger_task(table->ledger, ref, ret_task); /* It outlasts the row. */
 
+	if (done > 0 && *ret_task == 0 && !table->read_only)
+		done = 0; /* The application may have corrected the rejected row, and cleared its error. */
 	if (done < 0)
 		lookup->error = ledger_failed(table);
 	else if (!done && !table->read_only && (done = write_back_task(lookup, ref, ret_task)) < 0)
@@ -440,8 +442,8 @@ int outbox_table_reject(struct outbox_table *table, const struct outbox_batch *b
 		rc = table_run(table, sqlite3_mprintf("PRAGMA synchronous = EXTRA; "
 						      "UPDATE dtss_outbox SET error = %Q WHERE id = %lld",
 						      reason, id));
-	else if (outbox_ledger_reject(table->ledger, &table->account, &batch->names[0], reason, batch->rows[0].text,
-				      batch->rows[0].payload) != 0)
+	if (rc == 0 && outbox_ledger_reject(table->ledger, &table->account, &batch->names[0], reason,
+					    batch->rows[0].text, batch->rows[0].payload) != 0)
 		rc = ledger_failed(table);
 	if (rc != 0)
 		return rc;

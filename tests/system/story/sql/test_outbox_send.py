@@ -12,7 +12,7 @@ import pytest
 from harness import Postgres, Process, Scheduler, has, same, until
 from harness.needs import need
 
-HELD = {"argv": ["true"], "hold": True}
+HELD = {"name": "flow", "hold": True}
 LARGE = json.dumps("x" * 65000)
 READER = """if True:
     import json, sys, dtss
@@ -80,6 +80,10 @@ def note(value, **address):
     return {"send": {"name": "note", **address}}, str(value)
 
 
+def submit_held(server, **task):
+    return server.call("/tasks", {"handler": "flow", "hold": True, **task})["id"]
+
+
 def values(server, task):
     return [message["value"] for message in server.call(f"/tasks/{task}/messages")["messages"]]
 
@@ -95,14 +99,14 @@ def refusals(server):
 @KINDS
 def test_messages_follow_their_transaction_in_order(kind):
     outbox = open_outbox(kind)
-    refs = outbox.write(({**HELD, "key": "job"}, None), note(1, ref="first"), note(2, task_key="job"),
-                        (HELD, None), note(3, ref="first"))
+    refs = outbox.write(({**HELD, "key": "job"}, "{}"), note(1, ref="first"), note(2, task_key="job"),
+                        (HELD, "{}"), note(3, ref="first"))
     job = task_of(outbox, refs[0])
     outbox.write(note(0, task=job), end="ROLLBACK")
     refs += outbox.write(note(4, task=job, key="k"), note(0, task=job, key="k"), note(5, ref=refs[0]))
     same(task_of(outbox, refs[-1]), job)
     same(values(outbox.server, job), [1, 2, 3, 4, 5])
-    ref, = outbox.write((HELD, None))
+    ref, = outbox.write((HELD, "{}"))
     sent = outbox.server.call("/messages", {"ref": ref, "name": "note", "value": 6})
     same(values(outbox.server, sent["task"]), [6])
     same(refusals(outbox.server), [])
@@ -111,7 +115,7 @@ def test_messages_follow_their_transaction_in_order(kind):
 @KINDS
 def test_a_ref_works_for_as_long_as_its_job_exists(kind):
     outbox = open_outbox(kind)
-    refs = outbox.write((HELD, None), (HELD, None))
+    refs = outbox.write((HELD, "{}"), (HELD, "{}"))
     job, removed = task_of(outbox, refs[0]), task_of(outbox, refs[1])
     outbox.server.dtss("cancel", removed)
     until(lambda: outbox.server.request(f"/tasks/{removed}/remove", b"").status < 300)
@@ -130,9 +134,9 @@ def test_a_ref_works_for_as_long_as_its_job_exists(kind):
 def test_a_refused_message_becomes_a_failed_task(kind):
     outbox = open_outbox(kind)
     server = outbox.server
-    ended, job = server.submit(hold=True), server.submit(hold=True)
+    ended, job = submit_held(server), submit_held(server)
     server.dtss("cancel", ended)
-    refs = outbox.write(({**HELD, "after": [999]}, None), note(1, ref="first"), note(2, task=ended), note(3, task=999),
+    refs = outbox.write(({**HELD, "after": [999]}, "{}"), note(1, ref="first"), note(2, task=ended), note(3, task=999),
                         note(4, task_key="nobody"), note(5, task=job))
     task_of(outbox, refs[-1])
     same(values(server, job), [5])
@@ -143,6 +147,7 @@ def test_a_refused_message_becomes_a_failed_task(kind):
         has(outbox.db.execute("SELECT error FROM dtss_outbox WHERE id = 3").fetchone()[0], f"to task {ended}")
     else:
         has(until(lambda: server.call(f"/outboxes/rows/{refs[2]}")["rejected"]), f"to task {ended}")
+    has(server.request("/messages", {"ref": refs[0], "name": "note"}).value["error"], "was rejected", "999")
     same([task["state"] for task in server.call("/tasks?name=dtss_send&queue=dtss:outbox")["tasks"]], ["failed"] * 4)
 
 
@@ -151,8 +156,8 @@ def test_messages_wait_for_a_recipient_whose_queue_is_full(kind):
     outbox = open_outbox(kind)
     server = outbox.server
     server.dtss("queue", "set", "small", "--max-waiting", 1)
-    filler, other = server.submit(hold=True, queue="small"), server.submit(hold=True)
-    refs = outbox.write(({**HELD, "key": "job", "queue": "small"}, None), note(1, task_key="job", queue="small"),
+    filler, other = submit_held(server, queue="small"), submit_held(server)
+    refs = outbox.write(({**HELD, "key": "job", "queue": "small"}, "{}"), note(1, task_key="job", queue="small"),
                         note(2, ref="first"), note(3, task=other))
     task_of(outbox, refs[3])
     server.dtss("cancel", filler)
@@ -164,9 +169,9 @@ def test_messages_wait_for_a_recipient_whose_queue_is_full(kind):
 def test_a_full_mailbox_holds_up_only_its_own_messages(kind):
     outbox = open_outbox(kind)
     server, env = outbox.server, {"PYTHONPATH": os.environ["DTSS_PYTHON"]}
-    job, other = int(Process(sys.executable, "-c", READER, server.link, env=env).finish()[0]), server.submit(hold=True)
+    job, other = int(Process(sys.executable, "-c", READER, server.link, env=env).finish()[0]), submit_held(server)
     refs = outbox.write(*[note(LARGE, task=job)] * 18, note('"a"', task_key="job"), note('"bc"', task=job),
-                        note(1, task=other), (HELD, None))
+                        note(1, task=other), (HELD, "{}"))
     task_of(outbox, refs[-1])
     server.stop()
     server.start()
@@ -184,7 +189,7 @@ def test_a_full_mailbox_holds_up_only_its_own_messages(kind):
 def test_each_message_arrives_once_although_the_scheduler_is_killed(kind):
     outbox, count = open_outbox(kind), 900
     server = outbox.server
-    job = server.submit(hold=True)
+    job = submit_held(server)
     refs = outbox.write(*[note(number, task=job) for number in range(count)])
     until(lambda: values(server, job))
     server.kill()
@@ -200,7 +205,7 @@ def test_a_message_reaches_another_cell_after_its_outage(kind):
     server = outbox.server
     server.dtss("cell", "add", far.url)
     server.dtss("queue", "set", "far", "--cells", 1)
-    job, near = server.submit(hold=True, queue="far", key="job"), server.submit(hold=True)
+    job, near = submit_held(server, queue="far", key="job"), submit_held(server)
     task_of(outbox, outbox.write(note(1, task=job), note(2, task_key="job", queue="far"))[1])
     far.kill()
     refs = outbox.write(note(3, task=job), note(4, task=job), note(5, task=near))
@@ -214,7 +219,7 @@ def test_a_message_reaches_another_cell_after_its_outage(kind):
 def test_the_sql_function_checks_its_arguments_and_the_role():
     outbox = Postgresql()
     server = outbox.server
-    job, foreign = server.submit(hold=True, queue="mail", key="job"), server.submit(hold=True)
+    job, foreign = submit_held(server, queue="mail", key="job"), submit_held(server)
     outbox.sql("CREATE ROLE shop; GRANT shop TO dtss; SELECT dtss.allow_submit('shop', 'mail')")
     for call, message in {f"{foreign}, 'note'": "only to the tasks in its queues",
                           """'{"task_key": "job"}'::jsonb, 'note'""": "only to the tasks in its queues",
@@ -227,7 +232,7 @@ def test_the_sql_function_checks_its_arguments_and_the_role():
             outbox.sql(f"SET ROLE shop; SELECT dtss.send({call})")
     outbox.sql(f"""SET ROLE shop; SELECT dtss.send({job}, 'note', '{{"a": 1}}');
                    SELECT dtss.send('{{"task_key": "job", "queue": "mail"}}'::jsonb, 'note');
-                   SELECT dtss.send(dtss.submit('{{"argv": ["true"], "queue": "mail"}}'), 'note', '7', key => 'k')""")
+                   SELECT dtss.send(dtss.submit('{{"name": "flow", "queue": "mail"}}', '{{}}'), 'note', '7', key => 'k')""")
     until(lambda: outbox.sql("SELECT count(*) FROM dtss.submissions WHERE state = 'accepted'") == "4")
     same(values(server, job), [{"a": 1}, None])
     same(values(server, foreign + 1), [7])
@@ -237,5 +242,5 @@ def test_a_reader_that_knows_no_messages_gets_none():
     """This is the call of release 0.9, which would reject such a row."""
     outbox = Postgresql()
     outbox.server.stop()
-    outbox.write(note(1, task=1), (HELD, None))
+    outbox.write(note(1, task=1), (HELD, "{}"))
     same(outbox.sql("SELECT row_id FROM dtss.head, dtss.outbox_read(epoch, '0', 0, '{}') WHERE row_id > 0"), "2")
