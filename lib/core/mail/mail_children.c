@@ -9,6 +9,8 @@
  */
 #define CHILDREN_HEAD_LEN 20
 #define CHILDREN_BYTES_MAX (DTSS_VALUE_BYTES_MAX / 2) /* The rest is for submissions that are under way. */
+/* Any owner may name the job as its submitter, so one tag must leave room for the largest submission of another. */
+#define CHILDREN_TAG_BYTES_MAX (CHILDREN_BYTES_MAX / 4 * 3)
 
 struct children_entry {
 	uint64_t step, tag;
@@ -122,6 +124,20 @@ static int children_find(const struct dtss_sched *s, const struct mailbox *box,
 	return 0;
 }
 
+static int children_have_room(const struct dtss_sched *s, const struct mailbox *box,
+			      const struct mail_submission *submission)
+{
+	struct wire_in in = children_open(s, box);
+	size_t tag_bytes = children_entry_len(submission->count);
+	struct children_entry entry;
+
+	if (in.left + tag_bytes > CHILDREN_BYTES_MAX)
+		return 0;
+	while (children_next(&in, &entry))
+		tag_bytes += entry.tag == submission->tag ? children_entry_len(entry.count) : 0;
+	return tag_bytes <= CHILDREN_TAG_BYTES_MAX;
+}
+
 int mail_submission_find(struct dtss_sched *s, struct mail_submission *submission)
 {
 	struct children_entry entry;
@@ -129,7 +145,7 @@ int mail_submission_find(struct dtss_sched *s, struct mail_submission *submissio
 
 	mailbox_read(s, submission->first, &box);
 	if (!children_find(s, &box, submission, &entry)) {
-		if (children_open(s, &box).left + children_entry_len(submission->count) <= CHILDREN_BYTES_MAX)
+		if (children_have_room(s, &box, submission))
 			return 0;
 		return sched_problem(s, DTSS_E_FULL, "submitter.step",
 				     "fewer submissions of one job whose steps have not been recorded yet", 0);

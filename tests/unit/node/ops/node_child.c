@@ -250,6 +250,26 @@ START_TEST(a_step_needs_the_same_count_and_a_live_attempt)
 }
 END_TEST
 
+START_TEST(another_owner_cannot_use_up_the_room_for_submissions)
+{
+	const struct dtss_principal bob = { sizeof bob, .name = "bob", .role = DTSS_ROLE_SUBMITTER };
+	static struct dtss_task_spec specs[CHILDREN_MAX];
+	char step[32];
+	int count = 0;
+
+	child.key = "one task";
+	for (size_t i = 0; i < CHILDREN_MAX; i++)
+		specs[i] = child;
+	principal = &bob;
+	do
+		(void)snprintf(step, sizeof step, "step %d", count++);
+	while (submit_many(step, specs, CHILDREN_MAX) == 0);
+	ck_assert_int_eq(answer.result, DTSS_E_FULL);
+	principal = NULL;
+	submit_children(CHILDREN_MAX);
+}
+END_TEST
+
 START_TEST(a_child_names_the_root_and_its_nearest_ancestors)
 {
 	ck_assert_pstr_eq(spec_of(submit("a"))->ancestors, "1");
@@ -464,6 +484,7 @@ Suite *suite_unit_node_child(void)
 	tcase_add_loop_test(tcase, only_a_retry_that_repeats_the_steps_submits_and_sends_again, 0, 4);
 	tcase_add_test(tcase, a_recorded_submission_is_forgotten);
 	tcase_add_test(tcase, a_step_needs_the_same_count_and_a_live_attempt);
+	tcase_add_test(tcase, another_owner_cannot_use_up_the_room_for_submissions);
 	tcase_add_test(tcase, a_child_names_the_root_and_its_nearest_ancestors);
 	tcase_add_test(tcase, malformed_ancestors_are_rejected);
 	tcase_add_loop_test(tcase, a_parent_wakes_once_when_the_last_job_ends, 0, 2);
