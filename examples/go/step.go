@@ -36,8 +36,8 @@ type step struct {
 // Step calls f, stores its result as JSON, and returns the result. If an earlier attempt of the task already stored a step
 // with this name, Step returns the stored result without calling f. A result can have 2 MiB, and all of a task's 16 MiB.
 //
-// Each call needs its own name, unless the earlier call has failed. A repeated name fails the task without further attempts,
-// even if the handler ignores the error.
+// Each call needs its own name, unless the earlier call has failed without a StepFailed error, which is recorded under that
+// name. A repeated name fails the task without further attempts, even if the handler ignores the error.
 //
 // A step that f calls is stored as "name/inner", so it differs from a step of the same name elsewhere. If f starts goroutines
 // that call steps, use StepContext.

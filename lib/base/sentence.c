@@ -39,7 +39,7 @@ void sentence_number(struct sentence *out, uint64_t n)
 }
 
 /* As people count time, and no finer than they need it. */
-void sentence_span(struct sentence *out, uint64_t ms)
+static void sentence_add_span(struct sentence *out, uint64_t ms, int rounds)
 {
 	static const uint64_t sizes[] = { 86400000, 3600000, 60000, 1000, 1 };
 	static const char *const names[] = { " days", " hours", " minutes", " s", " ms" };
@@ -47,8 +47,18 @@ void sentence_span(struct sentence *out, uint64_t ms)
 
 	while (i < 4 && ms < 2 * sizes[i])
 		i++;
-	sentence_number(out, ms / sizes[i]);
+	sentence_number(out, (rounds ? ms + sizes[i] / 2 : ms) / sizes[i]);
 	sentence_add(out, names[i]);
+}
+
+void sentence_span(struct sentence *out, uint64_t ms)
+{
+	sentence_add_span(out, ms, 0);
+}
+
+void sentence_rounded_span(struct sentence *out, uint64_t ms)
+{
+	sentence_add_span(out, ms, 1);
 }
 
 void sentence_quoted(struct sentence *out, const char *before, const char *name, const char *after)

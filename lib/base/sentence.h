@@ -26,6 +26,7 @@ struct sentence {
 void sentence_add(struct sentence *out, const char *text);
 void sentence_number(struct sentence *out, uint64_t n);
 void sentence_span(struct sentence *out, uint64_t ms); /* as people count time, and no finer than they need it */
+void sentence_rounded_span(struct sentence *out, uint64_t ms); /* the same, but to the nearest unit */
 void sentence_quoted(struct sentence *out, const char *before, const char *name, const char *after);
 /* The engines must use these two for a name, tag or label, because DTSS_OMIT_MESSAGES makes the functions above add nothing. */
 void sentence_add_data(struct sentence *out, const char *text);

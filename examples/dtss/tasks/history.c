@@ -2,6 +2,7 @@
 #include "dtss/tasks/history.h"
 
 #include <stdio.h>
+#include <string.h>
 #include "common/utf8.h"
 #include "dtss/client/again.h"
 #include "dtss/view/view.h"
@@ -122,4 +123,34 @@ int history_print(const struct cli *cli, const json_t *task)
 		print_mailbox(cli, id, call.json);
 	call_fini(&call);
 	return rc < 0 ? -1 : 0;
+}
+
+/* Returns 1 if a shell and dtss send take the name as it is. */
+static int is_plain_name(const char *name)
+{
+	static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-.:/";
+
+	return name[0] != '-' && name[strspn(name, plain)] == '\0';
+}
+
+void history_suggest_send(const struct cli *cli, json_int_t id)
+{
+	struct call call = { .quiet = 1 };
+	const char *name = "";
+	const json_t *wait;
+	size_t i, count = 0;
+	char path[96];
+
+	snprintf(path, sizeof path, MAILBOX_PATH, (long long)id);
+	if (call_ask(cli, &call, "GET", path, NULL) == 0) {
+		json_array_foreach (json_object_get(call.json, "waits"), i, wait) {
+			if (task_text(wait, "message_name")[0] == '\0')
+				continue;
+			name = task_text(wait, "message_name");
+			count++;
+		}
+	}
+	say("to send the message, run dtss send %lld %s JSON", (long long)id,
+	    count == 1 && is_plain_name(name) ? name : "NAME");
+	call_fini(&call);
 }

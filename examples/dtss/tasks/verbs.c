@@ -78,7 +78,7 @@ static void advise_unfinished(const struct cli *cli, json_int_t id)
 	if (retry_has_change(cli))
 		say("to change it, run dtss cancel %lld first", (long long)id);
 	else if (call_ask_task(cli, &call, id) == 0)
-		why_suggest_promote(call.json);
+		why_suggest_promote(cli, call.json);
 	call_fini(&call);
 }
 

@@ -11,6 +11,7 @@
 #include "dtss/client/cells.h"
 #include "dtss/client/filter.h"
 #include "dtss/events/event_cells.h"
+#include "dtss/tasks/history.h"
 #include "dtss/tasks/warnings.h"
 #include "dtss/view/flow.h"
 #include "dtss/view/view.h"
@@ -159,10 +160,10 @@ static void print_links(const struct cli *cli, const json_t *answer)
 		printf("; retried as task %lld", (long long)next);
 }
 
-void why_suggest_promote(const json_t *task)
+void why_suggest_promote(const struct cli *cli, const json_t *task)
 {
 	if (task && task_reason(task) == DTSS_REASON_AWAITING_MESSAGE)
-		say("to send the message, run dtss send %lld NAME JSON", (long long)task_number(task, "id"));
+		history_suggest_send(cli, task_number(task, "id"));
 	else if (task && strcmp(task_text(task, "state"), "delayed") == 0 && !task_is_suspended(task))
 		say("to end its delay or backoff, run dtss promote %lld", (long long)task_number(task, "id"));
 }
@@ -196,7 +197,7 @@ static int why_answered(struct cli *cli, json_int_t id, const struct call *call)
 	warnings_show(task, "  warning ");
 	warnings_check_notice(cli, task);
 	if (cli->operand_count == 1 && isatty(STDOUT_FILENO))
-		why_suggest_promote(task);
+		why_suggest_promote(cli, task);
 	if (cli->operand_count == 1 && cli->terminal && is_skipped_fan_in(task))
 		say("other dependencies may have failed too; it follows once you have retried them all; see dtss errors");
 	json_decref(task);

@@ -8,6 +8,6 @@
 void why_add_reason(const struct cli *cli, const json_t *task, char *sentence, size_t cap);
 
 /* If the task is delayed, prints on stderr how to end its wait. task may be NULL. */
-void why_suggest_promote(const json_t *task);
+void why_suggest_promote(const struct cli *cli, const json_t *task);
 
 #endif

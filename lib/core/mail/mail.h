@@ -114,6 +114,9 @@ int mail_exists(const struct dtss_sched *s, dtss_task_id id);
  */
 int mail_view(struct dtss_sched *s, struct dtss_time now, uint64_t first, dtss_task_id newest,
 	      struct dtss_mailbox *ret_mailbox);
+uint64_t mail_unread_bytes(const struct dtss_sched *s); /* Returns the size of the unread messages of all jobs. */
+/* Returns 1 if the task is suspended until a message of this name comes. */
+int mail_is_expected(const struct dtss_sched *s, dtss_task_id id, const char *name);
 /* Returns the reason that says what a suspended task waits for, or DTSS_REASON_SUSPENDED if it no longer waits. */
 uint32_t mail_reason(const struct dtss_sched *s, dtss_task_id id);
 /* Returns the wall clock time at which the first wait of a suspended task times out, or 0. */

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "core/mail/mailbox.h"
+#include "codec/packed/packed.h"
 #include "core/task/unique.h"
 
 /* Adds messages to mailboxes, and recognizes repeated ones by their keys. */
@@ -71,6 +72,9 @@ static int send_check_recipient(struct dtss_sched *s, const struct task *t, cons
 	if (array_own(t))
 		return sched_refuse(s, DTSS_E_STATE, DTSS_REASON_CANNOT_WAIT, "id",
 				    "one index, because an array as a whole receives no messages");
+	if (t->lane->requirement->pool.sort == TAKES_COMMAND)
+		return sched_refuse(s, DTSS_E_STATE, DTSS_REASON_CANNOT_WAIT, "task",
+				    "the job of a durable handler, because a command cannot receive messages");
 	if (inbox_find(s, mailbox_first(t))->bytes + mail_message_weight(send->value_len) > DTSS_MAILBOX_BYTES_MAX)
 		return sched_refuse(
 			s, DTSS_E_FULL, DTSS_REASON_MAILBOX_FULL, "mailbox",

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include "base/text.h"
 #include "core/mail/mailbox.h"
 
 /* Describes mailboxes, and what suspended jobs wait for. */
@@ -118,6 +119,22 @@ static void view_read_suspension(const struct dtss_sched *s, const struct task *
 			mailbox_forget_wait(ret_box, &ret_box->waits[i]);
 }
 
+uint64_t mail_unread_bytes(const struct dtss_sched *s)
+{
+	return s->mail.unread_bytes;
+}
+
+int mail_is_expected(const struct dtss_sched *s, dtss_task_id id, const char *name)
+{
+	struct mailbox box;
+
+	view_read_suspension(s, task_any(s, id.v), &box);
+	for (size_t i = 0; i < box.wait_count; i++)
+		if (text_same(box.waits[i].message_name, name))
+			return 1;
+	return 0;
+}
+
 uint32_t mail_reason(const struct dtss_sched *s, dtss_task_id id)
 {
 	uint32_t reason = DTSS_REASON_SLEEPING;
@@ -226,6 +243,6 @@ uint64_t explain_suspension(const struct dtss_sched *s, struct dtss_time now, co
 		sentence_add(out,
 			     first->message_name || first->jobs ? "; the wait times out in " : "; its sleep ends in ");
 	if (first || box.wait_count == 0)
-		sentence_span(out, left_ms);
+		sentence_rounded_span(out, left_ms);
 	return left_ms;
 }

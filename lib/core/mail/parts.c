@@ -164,7 +164,7 @@ static size_t inbox_position(const struct inbox *inbox, uint64_t number)
 	return low;
 }
 
-static void inbox_insert(struct inbox *inbox, uint64_t number, const struct value *v)
+static void inbox_insert(struct dtss_sched *s, struct inbox *inbox, uint64_t number, const struct value *v)
 {
 	const size_t at = inbox_position(inbox, number);
 	struct mail_message message = { .number = number };
@@ -175,14 +175,16 @@ static void inbox_insert(struct inbox *inbox, uint64_t number, const struct valu
 	inbox->messages[at] = message;
 	inbox->count++;
 	inbox->bytes += mail_message_weight(message.value_len);
+	s->mail.unread_bytes += mail_message_weight(message.value_len);
 }
 
-static void inbox_delete(struct inbox *inbox, uint64_t number)
+static void inbox_delete(struct dtss_sched *s, struct inbox *inbox, uint64_t number)
 {
 	const size_t at = inbox_position(inbox, number);
 
 	DTSS_ASSERT(at < inbox->count && inbox->messages[at].number == number);
 	inbox->bytes -= mail_message_weight(inbox->messages[at].value_len);
+	s->mail.unread_bytes -= mail_message_weight(inbox->messages[at].value_len);
 	inbox->count--;
 	memmove(inbox->messages + at, inbox->messages + at + 1, (inbox->count - at) * sizeof *inbox->messages);
 }
@@ -209,7 +211,7 @@ static void part_link(struct dtss_sched *s, struct value *v)
 static void part_clear(struct dtss_sched *s, struct mail_part_id id, struct value *v)
 {
 	if (id.kind == MAIL_MESSAGE)
-		inbox_delete(inbox_lookup(s, id.first), id.number);
+		inbox_delete(s, inbox_lookup(s, id.first), id.number);
 	if (id.kind == MAIL_JOBS)
 		awaited_watch_remove(s, id);
 	s->mail.bytes -= part_memory(v);
@@ -272,7 +274,7 @@ static void draft_install(struct dtss_sched *s, struct mail_draft *draft)
 	v->len = v->cap = draft->len;
 	s->mail.bytes += part_memory(v);
 	if (draft->id.kind == MAIL_MESSAGE)
-		inbox_insert(inbox_lookup(s, draft->id.first), draft->id.number, v);
+		inbox_insert(s, inbox_lookup(s, draft->id.first), draft->id.number, v);
 	if (draft->watch)
 		awaited_watch_add(s, draft->watch, v->data);
 }

@@ -49,6 +49,7 @@ struct mail_state {
 	struct value *last;          /* of the values of mailboxes; NULL: there is none */
 	size_t count;                /* of those values */
 	uint64_t bytes;              /* about how much memory they take */
+	uint64_t unread_bytes;       /* the sum of inbox.bytes */
 };
 
 /* The new content of a part, for which everything has been allocated. */

@@ -625,6 +625,28 @@ START_TEST(bad_arguments_are_refused)
 }
 END_TEST
 
+START_TEST(unread_messages_leave_room_for_steps_in_a_small_store)
+{
+	const struct dtss_app_options options = { .size = sizeof options, .store_bytes_max = 1 << 20 };
+	dtss_task_id id, deaf;
+	int count = 0;
+
+	app_reopen(NULL, &options);
+	SUCCEEDS(dtss_app_handle_durable(app, "mailbox", mailbox, NULL));
+	SUCCEEDS(dtss_app_start(app, 1));
+	id = app_add("mailbox", "", NULL);
+	deaf = app_add("mailbox", "", NULL);
+	for (int i = 0; i < 10; i++)
+		send_text(id, "note", "a");
+	while (dtss_app_send(app, deaf, "other", large, DTSS_MESSAGE_VALUE_LEN_MAX, NULL) == 0)
+		count++;
+	ck_assert(count > 0 && count * DTSS_MESSAGE_VALUE_LEN_MAX <= (int)options.store_bytes_max / 4);
+	EVENTUALLY(dtss_app_send(app, id, "note", ".", 1, NULL) == 0);
+	EVENTUALLY(dtss_task_state_terminal(app_info(id)->state));
+	ck_assert_uint_eq(app_info(id)->state, DTSS_TASK_SUCCEEDED);
+}
+END_TEST
+
 static void add_tests(TCase *tcase)
 {
 	tcase_add_test(tcase, a_sleep_ends_the_run_and_uses_no_retry);
@@ -647,6 +669,7 @@ static void add_tests(TCase *tcase)
 	tcase_add_test(tcase, steps_nest_and_a_snooze_is_no_try);
 	tcase_add_test(tcase, a_removed_step_causes_a_warning);
 	tcase_add_test(tcase, a_misplaced_call_fails_the_job_for_good);
+	tcase_add_test(tcase, unread_messages_leave_room_for_steps_in_a_small_store);
 	tcase_add_test(tcase, bad_arguments_are_refused);
 }
 

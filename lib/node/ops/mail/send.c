@@ -34,12 +34,24 @@ static int send_recall(struct dtss_node *n, struct dtss_time now, const struct n
 	return node_engine_once(n, now, &memory->once, &id, &flag, 1);
 }
 
+/*
+ * A job needs room in the store to record a message, so unread ones must not take all of it. Only a message that resumes its job
+ * may use the store's allowance.
+ */
+static int send_lacks_room(const struct dtss_node *n, const struct node_request *r)
+{
+	if (mail_is_expected(n->sched, r->task, OP_MAIL(r).send->name))
+		return node_store_lacks_room(n, 1);
+	return node_store_lacks_room(n, 0) ||
+	       mail_unread_bytes(n->sched) + OP_MAIL(r).send->value_len > node_store_share(n);
+}
+
 /* Messages let a full backlog finish, so they may use the allowance of follow-ups. Returns 1 if it has answered r. */
 static int send_refuse(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
 	if (!retry_unfinished(n->sched, r->task))
 		return 0; /* The engine says so. */
-	if (node_backlog_is_full(n, 1) || node_store_lacks_room(n, 1)) {
+	if (node_backlog_is_full(n, 1) || send_lacks_room(n, r)) {
 		node_answer_full(n, r, DTSS_E_FULL);
 		return 1;
 	}

@@ -78,7 +78,7 @@ static int prune_protects_keys(const struct dtss_node *n)
 }
 
 /* Returns the most bytes of all unfinished tasks, of one result and of an attempt's steps. */
-static uint64_t node_store_share(const struct dtss_node *n)
+uint64_t node_store_share(const struct dtss_node *n)
 {
 	return prune_is_bounded(n) ? n->store_info.bytes_max / PRUNE_TASK_PARTS : UINT64_MAX;
 }

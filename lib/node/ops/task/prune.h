@@ -47,6 +47,8 @@ uint64_t node_parked_next_ns(const struct dtss_node *n);
 void node_parked_resume(struct dtss_node *n, struct dtss_time now);
 /* Returns 1 if the store is at its limit, and pruning does not help. New tasks and output are rejected then. */
 int node_store_lacks_room(const struct dtss_node *n, int is_follow_up);
+/* Returns how many bytes the unfinished tasks may take of a bounded store, or UINT64_MAX for another store. */
+uint64_t node_store_share(const struct dtss_node *n);
 int node_store_is_full(const struct dtss_node *n); /* also 1 if the unfinished tasks exceed their share or limit */
 /* Returns 1 if the unfinished tasks have reached tasks_bytes_max and, for a follow-up, its allowance. */
 int node_backlog_is_full(const struct dtss_node *n, int is_follow_up);

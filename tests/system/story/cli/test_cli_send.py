@@ -59,7 +59,7 @@ def test_a_ref_addresses_the_job_of_an_outbox_row():
     schema = s.dtss("outbox", "app.db")
     with contextlib.closing(sqlite3.connect("app.db", timeout=60)) as database, database:
         database.executescript(schema)
-        database.execute("INSERT INTO dtss_outbox(task) VALUES (?)", [json.dumps({"argv": ["true"]})])
+        database.execute("INSERT INTO dtss_outbox(task, payload) VALUES (?, '{}')", [json.dumps({"name": "flow"})])
         [ref] = database.execute("SELECT lower(hex(ref)) FROM dtss_outbox").fetchone()
     same(s.dtss("send", ref, "n", "1"), "sent n to task 1\n")
     same(s.dtss("send", uuid.UUID(ref), "n", "2"), "sent n to task 1\n")
@@ -156,7 +156,7 @@ def test_lists_and_explanations_say_what_a_job_waits_for():
          [f"sleeping\tsleeping\t{due}", "awaiting_message\twaiting for a message\tmessage",
           "awaiting_jobs\twaiting for other jobs\tjobs"])
     explanations = [on_terminal(s, "why", run.id) for run in runs]
-    has(explanations[1], "review", f"dtss send {receiver.id} NAME JSON")
+    has(explanations[1], "review", f"dtss send {receiver.id} review JSON")
     same([s.call(f"/tasks/{run.id}/eta")["status"] == "stuck" for run in runs], [False, True, True])
     assert not any("promote" in text for text in explanations)
 

@@ -92,8 +92,8 @@ static const struct access_case {
 	{ "GET", V2 "/tasks/{id}/tail", V2 "/tasks/$R/tail", NULL, READ_ATTEMPT },
 	{ "GET", V2 "/tasks/{id}/steps", V2 "/tasks/$R/steps", NULL, READ_ATTEMPT },
 	{ "GET", V2 "/tasks/{id}/messages", V2 "/tasks/$T/messages", NULL, "YY YY YN NN YN NN" },
-	{ "POST", V2 "/tasks/{id}/messages", V2 "/tasks/$T/messages", "{\"name\":\"m\"}", CONTROL },
-	{ "POST", V2 "/messages", NULL, "{\"name\":\"m\",\"task_key\":\"$S\",\"queue\":\"$Q\"}",
+	{ "POST", V2 "/tasks/{id}/messages", V2 "/tasks/$J/messages", "{\"name\":\"m\"}", CONTROL },
+	{ "POST", V2 "/messages", NULL, "{\"name\":\"m\",\"task_key\":\"$S-job\",\"queue\":\"$Q\"}",
 	  "NN NN YN NN DD DD" }, /* A key belongs to its owner. */
 	{ "GET", V2 "/tasks/{id}/result", V2 "/tasks/$P/result", NULL, READ_ATTEMPT },
 	{ "GET", V2 "/tasks/{id}/input", V2 "/tasks/$X/input", NULL, "YY YY YN NN YN NN" },
@@ -350,6 +350,8 @@ static void team_create(struct team *team, const char *name, enum caller_index o
 	submit(team, 'H', "\"tags\":[\"none\"],\"hold\":true,\"key\":\"$S\"");
 	submit(team, 'L', "\"tags\":[\"none\"],\"not_before\":\"2099-01-02T03:04:05Z\"");
 	submit(team, 'X', "\"tags\":[\"none\"]");
+	post(owner, team, V2 "/tasks", "{\"handler\":\"$Q\",\"queue\":\"$Q\",\"hold\":true,\"key\":\"$S-job\"}");
+	SET(team, 'J', "%lld", (long long)http_int(&reply, "id")); /* Only the job of a handler takes messages. */
 	post(owner, team, V2 "/tasks/$X/cancel", "");
 	post(owner, team, V2 "/tasks/$R/input?end=1", "$Q");
 	take(team, 1, "");

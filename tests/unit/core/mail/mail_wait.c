@@ -248,6 +248,26 @@ START_TEST(a_suspension_is_no_requeue)
 }
 END_TEST
 
+START_TEST(an_explanation_rounds_the_time_that_is_left)
+{
+	ck_assert_int_eq(receive("a", "review", 0, 3 * DAY), DTSS_VERDICT_SUSPEND);
+	suspend();
+	engine_pass(&e, SECOND);
+	ck_assert_str_eq(engine_text(&e, job), "waits for message \"review\"; the wait times out in 3 days");
+}
+END_TEST
+
+START_TEST(a_command_gets_no_message)
+{
+	static const char *const argv[] = { "true" };
+
+	job = engine_submit(&e, &(struct dtss_task_spec){ sizeof(struct dtss_task_spec), .argv = argv, .argc = 1 });
+	ck_assert_int_eq(send_keyed("go", "", NULL), DTSS_E_STATE);
+	ck_assert_uint_eq(sched_problem_reason(e.s), DTSS_REASON_CANNOT_WAIT);
+	ck_assert(!mail_exists(e.s, job));
+}
+END_TEST
+
 START_TEST(a_debounced_job_cannot_wait)
 {
 	ck_assert_int_eq(engine_exit(&e, job, 0), 0);
@@ -298,6 +318,8 @@ Suite *suite_unit_mail_wait(void)
 	tcase_add_test(tcase, each_run_may_have_64_pending_waits);
 	tcase_add_loop_test(tcase, a_wait_for_jobs_ends_when_it_is_satisfied, 0, MAIL_HANDOVERS);
 	tcase_add_test(tcase, a_suspension_is_no_requeue);
+	tcase_add_test(tcase, an_explanation_rounds_the_time_that_is_left);
+	tcase_add_test(tcase, a_command_gets_no_message);
 	tcase_add_test(tcase, a_debounced_job_cannot_wait);
 	tcase_add_test(tcase, an_invalid_wait_changes_nothing);
 	suite_add_tcase(suite, tcase);

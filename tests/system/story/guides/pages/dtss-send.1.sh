@@ -1,3 +1,3 @@
 # SPDX-License-Identifier: MIT
 # shellcheck shell=bash
-dtss submit --key doc-7 --hold -- true
+echo '{"handler": "publish", "key": "doc-7", "hold": true}' | dtss submit --file -
