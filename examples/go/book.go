@@ -17,6 +17,8 @@ type book struct {
 	isRead      bool
 	records     map[string]*record // those that are stored
 	unreplayed  map[string]*record // those of earlier runs that this run has not reached
+	newest      string             // the name of the last record of earlier runs
+	inherited   map[string]*record // those of earlier runs
 	lastMessage map[string]uint64  // for each message name, the number of the last one that is recorded
 	size        int                // the length of the attempt's stream
 	unacked     *batch             // The stream may or may not end with it, so it is sent again before any other.
@@ -69,7 +71,10 @@ func (a *Attempt) readBook(ctx context.Context) error {
 	}
 	b.records, b.lastMessage = make(map[string]*record, len(records)), map[string]uint64{}
 	b.index(records)
-	b.isRead, b.unreplayed = true, clone(b.records)
+	b.isRead, b.unreplayed, b.inherited = true, clone(b.records), clone(b.records)
+	if len(records) > 0 {
+		b.newest = records[len(records)-1].name
+	}
 	if b.history == historyCopy && len(stream) > 0 {
 		b.unacked = &batch{data: stream}
 	} else {
@@ -183,7 +188,10 @@ func (a *Attempt) appendRecords(ctx context.Context, records []*record) error {
 			continue
 		}
 		data := r.encode()
-		if size += len(data); size > stepsMax {
+		if size += len(data); size > stepsMax && strings.HasPrefix(r.name, reservedPrefix) {
+			return Fatal(refuse(ErrTooBig.Code, "the awaited results, messages and steps of this job exceed the limit of "+
+				"%d MiB; return less from each job, such as an ID, or split the job", stepsMax>>20))
+		} else if size > stepsMax {
 			return unrecorded(ErrTooBig, r.name, "return smaller values, or split the task",
 				fmt.Sprintf("the task's steps would total %d bytes, but the limit is %d", size, stepsMax))
 		}
@@ -239,6 +247,25 @@ func (b *book) lastMessageOf(name string) uint64 {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.lastMessage[name]
+}
+
+// isInherited reports whether an earlier run has stored the record with this name.
+func (b *book) isInherited(name string) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.inherited[name] != nil
+}
+
+// isNewest reports whether no earlier run has recorded any work after the record with this name, or after one of its marks.
+func (b *book) isNewest(name string, marks ...string) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for _, mark := range marks {
+		if b.newest == mark {
+			return true
+		}
+	}
+	return b.newest == name || b.inherited[name] == nil
 }
 
 // firstUnreplayed returns the lowest name that matches among the records of earlier runs that this run has not reached, or "".

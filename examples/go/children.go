@@ -207,6 +207,9 @@ func (a *Attempt) recallResult(ctx context.Context, id uint64) ([]byte, error) {
 	if err := json.Unmarshal(fields.value, failed); err != nil {
 		return nil, a.abandon(err)
 	}
+	if !a.book.isInherited(r.name) {
+		a.flow.expectEscape(escape{failed, "retry task " + strconv.FormatUint(failed.Task, 10) + " before this one", nil})
+	}
 	return nil, failed
 }
 
@@ -301,8 +304,8 @@ func (a *Attempt) recordJobs(run context.Context, ids []uint64, prefix string, r
 		return err
 	}
 	if size > stepsMax {
-		return Fatal(refuse(ErrTooBig.Code, "the awaited results exceed the %d bytes that a durable job can record; "+
-			"return less, or pass the jobs as arguments to another task", stepsMax))
+		return Fatal(refuse(ErrTooBig.Code, "the awaited results exceed the %d MiB that a durable job can record; "+
+			"return less, or pass the jobs as arguments to another task", stepsMax>>20))
 	}
 	var values, failures []*record
 	for _, own := range records {

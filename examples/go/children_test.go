@@ -144,6 +144,16 @@ func TestARetryOfAnOrdinaryJobDoesNotSendAgain(t *testing.T) {
 	})
 }
 
+func TestTheFailureOfAChildTellsToRetryItFirst(t *testing.T) {
+	onBoth(t, func(s *stage) {
+		broken := dtss.Define(dtss.Task{Name: "broken"}, func(context.Context, int) (int, error) { return 0, errDeclined })
+		s.start(func(ctx context.Context) (any, error) {
+			return dtss.Call[int](ctx, s.jobs, dtss.Task{Name: "broken"}, 0)
+		}, broken)
+		s.expectFailure("declined; retry task ")
+	})
+}
+
 func TestARefusedSendIsReplayed(t *testing.T) {
 	onBoth(t, func(s *stage) {
 		square := s.square()

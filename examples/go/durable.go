@@ -63,6 +63,8 @@ func Durable(handle Handler) Handler {
 		}()
 		if result, err = handle(withoutDeadline{ctx}, a); err == nil && a.halted() == nil {
 			err = a.warnOfSkippedRecords(ctx)
+		} else if a.halted() == nil {
+			err = a.settleEscapes(ctx, err)
 		}
 		return result, err
 	}
@@ -92,6 +94,7 @@ type flow struct {
 	busy         int             // the running calls of other goroutines
 	activity     uint64          // It grows when such a call begins or ends.
 	counts       map[string]int  // the calls so far with each prefix
+	escapes      []escape        // those since the last call began
 }
 
 type durableHandler struct {
@@ -213,6 +216,7 @@ func (a *Attempt) begin(ctx context.Context, caller string) (run context.Context
 		}
 		return nil, nil, f.halted
 	}
+	f.escapes = nil
 	if !isForeign {
 		return run, func() {}, nil
 	}

@@ -157,6 +157,13 @@ func (s *stage) warnings() (codes []string) {
 	return codes
 }
 
+// hasNoted reports whether exactly these side effects have happened.
+func (s *stage) hasNoted(effects ...string) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return strings.Join(s.effects, " ") == strings.Join(effects, " ")
+}
+
 // note records a side effect, and returns how often it has happened.
 func (s *stage) note(effect string) (count int) {
 	s.mu.Lock()

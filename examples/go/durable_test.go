@@ -220,6 +220,76 @@ func TestAMessageOfAnotherTypeIsAnErrorAndIsConsumed(t *testing.T) {
 	})
 }
 
+func TestARetrySkipsAMessageThatHasFailedTheJob(t *testing.T) {
+	onBoth(t, func(s *stage) {
+		s.start(func(ctx context.Context) (any, error) {
+			first, err := dtss.Receive[int](ctx, "n", dtss.Forever)
+			if err != nil {
+				return nil, err
+			}
+			second, err := dtss.Receive[int](ctx, "n", dtss.Forever)
+			return []int{first, second}, err
+		})
+		s.send("n", "one")
+		s.send("n", 2)
+		s.awaitReceive()
+		s.send("n", 3)
+		s.expectResult([]int{2, 3})
+		if codes := s.warnings(); len(codes) != 0 {
+			s.Error(codes)
+		}
+	})
+}
+
+func TestARetryGetsAMessageThatItCanDecode(t *testing.T) {
+	onBoth(t, func(s *stage) {
+		s.start(func(ctx context.Context) (any, error) {
+			text, err := any(nil), error(nil)
+			if s.hasNoted("failed") {
+				text, err = dtss.Receive[string](ctx, "n", dtss.Forever)
+			} else if _, err = dtss.Receive[int](ctx, "n", dtss.Forever); errors.Is(err, dtss.ErrCorrupt) {
+				s.note("failed")
+			}
+			return text, err
+		})
+		s.send("n", "one")
+		s.expectResult("one")
+	})
+}
+
+func TestAMessageIsNotSkippedAfterACompensation(t *testing.T) {
+	onBoth(t, func(s *stage) {
+		s.start(func(ctx context.Context) (any, error) {
+			n, err := dtss.Receive[int](ctx, "n", dtss.Forever)
+			if errors.Is(err, dtss.ErrCorrupt) {
+				s.step(ctx, "refund", 0)
+			}
+			return n, err
+		})
+		s.send("n", "one")
+		s.expectFailure(`message "n"`)
+		s.expectEffects("refund")
+	})
+}
+
+func TestAMessageWithAnUnknownFieldWaitsForOtherCode(t *testing.T) {
+	type old struct{ Approved bool }
+	s := realStage(t)
+	s.start(func(ctx context.Context) (any, error) {
+		if s.hasNoted("declined", "declined") {
+			return dtss.Receive[map[string]bool](ctx, "review", dtss.Forever)
+		}
+		review, err := dtss.Receive[old](ctx, "review", dtss.Forever)
+		if errors.Is(err, dtss.ErrNoHandler) {
+			s.note("declined")
+		}
+		return review, err
+	})
+	newer := map[string]bool{"Approved": true, "DryRun": true}
+	s.send("review", newer)
+	s.expectResult(newer)
+}
+
 func TestMessagesHaveLimits(t *testing.T) {
 	onBoth(t, func(s *stage) {
 		s.start(func(ctx context.Context) (any, error) { return nil, pause(ctx) })

@@ -57,8 +57,8 @@ func sleep(ctx context.Context, prefix string, d time.Duration) error {
 // Receive returns the value of the job's oldest unread message with this name; see Jobs.Send. If there is none, it suspends
 // the Durable handler until one arrives. After timeout, it returns ErrTimedOut. The timeout can be 0, up to 100 years, or Forever.
 //
-// If T cannot hold the value, the message still counts as read. The error is then ErrCorrupt, and is Fatal if the handler
-// returns it. To accept any JSON, use json.RawMessage.
+// If T cannot hold the value, the error is ErrCorrupt. If that fails the job, a retry skips the message unless T can hold it by
+// then. As with arguments, an unknown field declines the task. To accept any JSON, use json.RawMessage.
 //
 // In any other handler, inside a step, or in another goroutine than the handler's, Receive fails the task.
 func Receive[T any](ctx context.Context, name string, timeout time.Duration) (T, error) {
@@ -70,15 +70,19 @@ func Receive[T any](ctx context.Context, name string, timeout time.Duration) (T,
 	if err := checkMessageName(name); err != nil {
 		return zero, a.abandon(Fatal(err))
 	}
-	r, err := a.await(ctx, run, waitRequest{Step: a.flow.nextName("#receive/" + name), MessageName: name, Timeout: timeout})
+	r, err := a.await(ctx, run, waitRequest{Step: a.flow.nextName(receivePrefix + name), MessageName: name, Timeout: timeout})
 	if err != nil {
 		return zero, err
 	}
 	if r.verdict == verdictTimedOut {
 		return zero, fmt.Errorf("message %q: %w", name, ErrTimedOut)
 	}
-	if err := decodeResult(r.value, &value); err != nil {
-		return zero, Fatal(refuse(ErrCorrupt.Code, "message %q: %v", name, err))
+	isSkipped, err := a.decodeMessage(run, r, &value)
+	if err != nil {
+		return zero, err
+	}
+	if isSkipped {
+		return Receive[T](ctx, name, timeout)
 	}
 	return value, nil
 }

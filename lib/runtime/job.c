@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "runtime/job.h"
+#include <inttypes.h>
 #include <poll.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -10,8 +11,9 @@
 
 /* What a worker observes while a handler runs, and the outcome that follows from it. */
 
-#define JOB_STALL_MS 1000  /* A request for steps or inputs that takes this long has waited for an outage. */
-#define JOB_REPORT_MS 1000 /* between two tries to report an outcome without memory */
+#define JOB_STALL_MS 1000       /* A request for steps or inputs that takes this long has waited for an outage. */
+#define JOB_ADVISED_LEN_MAX 200 /* bytes of a message that advice follows */
+#define JOB_REPORT_MS 1000      /* between two tries to report an outcome without memory */
 
 void hub_job_init(struct hub_job *job, struct hub *hub, struct hub_work *work)
 {
@@ -76,6 +78,19 @@ static void job_overrule(struct dtss_attempt_facts *facts, uint32_t control, con
 	facts->is_declined = 0;
 }
 
+/* Shortens the message as far as needed, so that the advice fits into the outcome. */
+static void job_advise_retry(struct hub_job *job, struct dtss_attempt_facts *facts, uint64_t awaited)
+{
+	const char *message = facts->message != NULL ? facts->message : "an awaited job failed";
+	char advised[DTSS_DETAIL_LEN_MAX + 1];
+	int len = (int)strnlen(message, JOB_ADVISED_LEN_MAX);
+
+	while (len > 0 && (message[len] & 0xc0) == 0x80) /* inside a character of UTF-8 */
+		len--;
+	(void)snprintf(advised, sizeof advised, "%.*s; retry job %" PRIu64 " before this one", len, message, awaited);
+	facts->message = strcpy(job->halt_message, advised);
+}
+
 /* Applies the rules of steps and waits to the handler's decision. */
 static void job_conclude(struct hub_job *job, struct dtss_attempt_facts *facts)
 {
@@ -93,6 +108,8 @@ static void job_conclude(struct hub_job *job, struct dtss_attempt_facts *facts)
 		facts->control = DTSS_CONTROL_FATAL; /* A retry would repeat the step's work. */
 	} else if (facts->control == DTSS_CONTROL_SNOOZE && replay_store_before_snooze(job, &problem) < 0) {
 		job_overrule(facts, DTSS_CONTROL_NONE, "the error of a step could not be recorded before a snooze");
+	} else if (has_failed && job->halt == HUB_HALT_NONE && replay_failed_job(job) != 0) {
+		job_advise_retry(job, facts, replay_failed_job(job));
 	} else if (job->is_durable && job_is_plain_success(facts)) {
 		replay_warn_unused(job);
 	}

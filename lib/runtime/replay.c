@@ -244,9 +244,9 @@ int replay_store_own(struct hub_job *job, const struct dtss_step_record *records
 		return rc;
 	(void)hub_problem_set(
 		problem, rc,
-		"cannot record \"%.60s\": the steps, messages and awaited results of a job can have at most "
-		"%d bytes, or an eighth of store_bytes_max; use smaller values, or split the job",
-		records[0].name, DTSS_JOB_STEPS_BYTES_MAX);
+		"the awaited results, messages and steps of this job exceed the limit of %d MiB, or an eighth of "
+		"store_bytes_max; return less from each job, such as an ID, or split the job",
+		DTSS_JOB_STEPS_BYTES_MAX >> 20);
 	return replay_halt(job, HUB_HALT_FATAL, rc, problem);
 }
 
@@ -395,6 +395,19 @@ static int replay_has_reached(const struct hub_job *job, const struct dtss_step_
 		if (replay_is_used(job, name))
 			return 1;
 	}
+	return 0;
+}
+
+uint64_t replay_failed_job(const struct hub_job *job)
+{
+	static const char prefix[] = "#result/";
+	const struct replay_deferred *at = job->replay != NULL ? job->replay->deferred : NULL;
+
+	/* The error of a failed job has its state as the type, and that of a refusal has a slash. */
+	for (; at != NULL; at = at->next)
+		if (strncmp(at->record.name, prefix, strlen(prefix)) == 0 && at->record.error_type != NULL &&
+		    strchr(at->record.error_type, '/') == NULL)
+			return strtoull(at->record.name + strlen(prefix), NULL, 10);
 	return 0;
 }
 

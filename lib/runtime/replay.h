@@ -95,6 +95,8 @@ int replay_defer_refusal(struct hub_job *job, const char *name, int error, struc
 /* Returns and describes the error in such a record. For any other record of an error, that is DTSS_E_FAILED. */
 int replay_error_of(const struct dtss_step_record *record, struct hub_problem *problem);
 
+/* Returns an awaited job whose failure is still deferred, so that a retry would wait for it again; or 0. */
+uint64_t replay_failed_job(const struct hub_job *job);
 /* Adds DTSS_WARNING_UNREPLAYED_STEPS if the run has not reached all earlier records. It does not need replay_load(). */
 void replay_warn_unused(struct hub_job *job);
 

@@ -111,6 +111,12 @@ void wording_of_record(const struct dtss_step_record *record, char ret_text[WORD
 	default:
 		if (wording_awaited_job(record) != 0)
 			snprintf(ret_text, WORDING_CAP, "waited for jobs");
+		else if (split_name(record->name, "#rejected/", &parts))
+			snprintf(ret_text, WORDING_CAP, "could not decode message %s in job", parts.subject);
+		else if (split_name(record->name, "#declined/", &parts))
+			snprintf(ret_text, WORDING_CAP, "needed other code for message %s in job", parts.subject);
+		else if (split_name(record->name, "#skipped/", &parts))
+			snprintf(ret_text, WORDING_CAP, "skipped message %s in job", parts.subject);
 		else
 			snprintf(ret_text, WORDING_CAP, "completed %s", record->name);
 	}

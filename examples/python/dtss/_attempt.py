@@ -13,7 +13,7 @@ import time
 from contextlib import asynccontextmanager, contextmanager, suppress
 from datetime import datetime
 from types import CoroutineType
-from typing import TYPE_CHECKING, Any, AsyncIterator, Callable, Dict, Iterator, Optional, Protocol, Set, Tuple
+from typing import TYPE_CHECKING, Any, AsyncIterator, Callable, Dict, Iterator, List, Optional, Protocol, Set, Tuple
 
 from . import _declared as c
 from . import _inputs, _loop, _options, _schedule, _task_limits
@@ -192,6 +192,7 @@ class Attempt:
         self._replay: Optional[Replay] = None
         self._steps: Optional[Steps] = None
         self._warnings: Set[str] = set()
+        self._escapes: List[Any] = []  # of the class Escape
         self._stored_warnings: Dict[str, str] = {}  # the first detail of each code
         self._only_declined: Optional[bool] = None  # whether all earlier attempts were declined, once that is known
         self._link: Optional[Hub] = None  # the connection with the attempt's token
@@ -306,7 +307,7 @@ class Attempt:
             self._exit_if_forked(error)
             if self._replay:  # The job may have caught a refusal or a suspension, and raised another error.
                 error = self._replay.conclude(error) or error
-            return self._with_warnings(self._failure(error))
+            return self._with_warnings(self._advised_failure(error))
         finally:
             running.discard(self)
             _attempt.reset(token)
@@ -359,6 +360,20 @@ class Attempt:
             return hooks.run(Call(task.name, self._work.queue, args, kwargs, self.headers), function, drive)
         value = interruptible(function, *args, **kwargs)
         return drive(value) if isinstance(value, CoroutineType) else value
+
+    def _advised_failure(self, error: BaseException) -> Outcome:
+        """The error is shortened as far as needed, so that the advice of an Escape fits into the outcome."""
+        try:
+            advice = next(filter(None, [escape.settle(error) for escape in self._escapes]), "")
+        except BaseException as problem:
+            return self._failure(problem)
+        outcome = self._failure(error)
+        if not advice:
+            return outcome
+        detail, room = outcome.detail, c.DTSS_DETAIL_LEN_MAX - len(f"; {advice}")
+        if cut(detail, room).decode() != detail:
+            detail = cut(detail, room - len("...")).decode() + "..."
+        return outcome._replace(detail=f"{detail}; {advice}")
 
     def _failure(self, error: BaseException) -> Outcome:
         import asyncio

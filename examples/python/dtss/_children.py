@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Any, Callable, Iterator, List, Optional, Seque
 
 from . import _declared as c
 from . import _read_ahead, _requests
+from ._escapes import Escape
 from ._exceptions import Error, Refused, _rebuild
 from ._journal import Condition, Record
 from ._records import View
@@ -102,8 +103,10 @@ class JobsWait(Wait):
             if refusal := _requests.refusal_in(record):
                 raise refusal
             message, _, attributes = record.value.decode().rpartition("\n")
-            failure = _rebuild(Failed, (message,))
+            failure: Any = _rebuild(Failed, (message,))
             vars(failure).update(json.loads(attributes))
+            if self.replay.positions[name] >= len(self.replay.inherited):
+                Escape(self.replay, failure, f"retry job {failure.job_id} before this one")
             raise failure
         result = self.replay.values.get(name)
         return View("succeeded", True, "", 0, "", job.id, result=result, has_no_result=result is None)

@@ -29,6 +29,7 @@ from ._library import cut
 from ._native import Hub
 from ._records import Outcome, View, Work
 from ._spec import AFTER_WHEN, pairs_of, payload_of, spec_from, texts_of
+from ._replay import label_of
 from ._warnings import NUMBERS
 
 if TYPE_CHECKING:
@@ -127,6 +128,7 @@ class Run:
         stored = c.hub_warnings(len(self.warnings))
         for entry, (code, detail) in zip(stored.all, self.warnings):
             entry.reason, entry.subject = NUMBERS[code], c.DTSS_SUBJECT_ATTEMPT
+            detail = label_of(detail) if code == "unreplayed_steps" else detail
             entry.message = cut(f"job {self.id}: {code}: {detail}", c.DTSS_WARNING_LEN_MAX)
         return c.hub_entry(task, ctypes.pointer(self.spec), failures=self.failures, warnings=ctypes.pointer(stored))
 

@@ -48,6 +48,16 @@ def unquoted(name: str) -> str:
     return re.sub(r'"(\\.|[^"\\])*"', "", name) if '"' in name else name
 
 
+def label_of(name: str) -> str:
+    """Describe a record for people. Only the names of steps mean something to them."""
+    if name[0] != OWN:
+        return f"step {name}"
+    kind = re.split("[/#]", name)[1]
+    if kind in ("sleep", "submit", "send"):
+        return f"a {kind}"
+    return "a failed try of a step" if kind == "try" else "a wait"
+
+
 def is_in_step(attempt: Attempt) -> bool:
     """Whether the caller is running in a step of this attempt."""
     return enclosing_step.get()[0] is attempt
@@ -231,7 +241,7 @@ class Replay:
                 return
             name = (due + new)[-1].name
             try:
-                with outages(f"record step {name}"):
+                with outages(f"record {label_of(name)}"):
                     self._journal.add(due + new)
             except Refused as error:
                 if error.code == c.DTSS_E_TOO_BIG:
@@ -245,7 +255,14 @@ class Replay:
                     self._keep(record)
 
     def _too_big(self, name: str) -> Error:
-        error = unrecorded(name, "return smaller values, or split the job", TOO_MANY_BYTES)
+        limit = f"the limit of {c.DTSS_JOB_STEPS_BYTES_MAX >> 20} MiB for one job, or an eighth of store_bytes_max"
+        if name.startswith(("#jobs/", "#result/")):
+            error = Unstorable(f"the results of the awaited jobs exceed {limit}; return less from each, such as an ID, "
+                               "or pass the jobs as arguments to another task")
+        elif name[0] == OWN:
+            error = Unstorable(f"the steps, messages and awaited results exceed {limit}; split the job")
+        else:
+            error = unrecorded(name, "return smaller values, or split the job", TOO_MANY_BYTES)
         return self.refuse(str(error)) if self.is_durable else error
 
     def ask(self, name: str, condition: Condition) -> int:
@@ -253,7 +270,7 @@ class Replay:
         self.begin()
         self.flush()
         try:
-            with self._writing, outages(f"wait for {name}"):
+            with self._writing, outages("begin a wait"):
                 record = self._journal.wait(name, condition)
         except Outage as error:
             self.stop_with(error)

@@ -11,6 +11,7 @@ from ._call import Shape, unchecked
 from ._convert import Origin, Returned
 from ._exceptions import Error
 from ._info import JobInfo
+from ._models import UnknownField
 from ._packed import Form, form_of
 
 REDO = "correct that task, and submit it again"
@@ -42,4 +43,5 @@ def convert(result: bytes, kind: Any, what: str, producer: Optional[Shape]) -> A
         if producer is not None and form_of(result) is Form.CONVERTED:
             with suppress(Exception):  # The return annotation knows the member of a union, and the types behind Any.
                 return _convert.decode(Returned(producer.restore(result), Origin.EXACT), kind)
-        raise Error(f"{what} does not match {kind}: {error}") from None
+        raise (UnknownField if isinstance(error, UnknownField) else Error)(
+            f"{what} does not match {kind}: {error}") from None

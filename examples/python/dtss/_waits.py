@@ -14,6 +14,7 @@ from ._attempt import current
 from ._control import Fatal, Suspended
 from ._exceptions import Error, Stopped
 from ._journal import Condition
+from ._received import RECEIVE, SKIP, Received
 from ._replay import Replay, durable_replay, must_not_start, replay_of
 from ._safe_points import interruptible
 from ._typing import T, Duration
@@ -130,13 +131,13 @@ async def asleep(seconds: Union[Duration, datetime], *, name: Optional[str] = No
 
 def _receive(replay: Replay, name: str, timeout: Optional[Duration]) -> Wait:
     condition = Condition(timeout_ms(timeout), _messages.checked_name(name))
-    return Wait(replay, replay.next_name(f"#receive/{name}"), condition)
+    return Wait(replay, replay.next_name(RECEIVE + name), condition)
 
 
 def _received(wait: Wait, kind: Any) -> Any:
     if wait.has_timed_out():
         raise TimeoutError(f"no message {wait.condition.message_name!r} arrived before the timeout")
-    return _messages.decode(wait.condition.message_name, wait.replay.values[wait.name], kind)
+    return Received(wait.replay, wait.name).decode(kind)
 
 
 @overload
@@ -150,13 +151,16 @@ def receive(name: str, kind: Any = None, *, timeout: Optional[Duration] = None) 
     Return the value of the oldest unread message with this name. Until there is one, the durable job is suspended.
 
     Raises TimeoutError after `timeout` seconds. With `kind`, the JSON is converted to that type, as by Job.result_as().
-    A value that does not match raises dtss.Error, and counts as read.
+    A value that does not match raises dtss.Error. If that fails the job, a retry skips the message unless it matches
+    by then. As with arguments, an unknown field makes the job wait for a worker with other code.
     """
     replay = _replay_for("dtss.receive()")
     require_blocking(replay, "dtss.receive()", "dtss.areceive()")
-    wait = _receive(replay, name, timeout)
-    wait.block()
-    return _received(wait, kind)
+    while True:
+        wait = _receive(replay, name, timeout)
+        wait.block()
+        if (value := _received(wait, kind)) is not SKIP:
+            return value
 
 
 @overload
@@ -169,6 +173,8 @@ async def areceive(name: str, kind: Any = None, *, timeout: Optional[Duration] =
     """Like receive(), for an async task."""
     replay = _replay_for("dtss.areceive()")
     branches = require_branches(replay, "dtss.areceive()", "dtss.receive()")
-    wait = _receive(replay, name, timeout)
-    await branches.wait(wait)
-    return _received(wait, kind)
+    while True:
+        wait = _receive(replay, name, timeout)
+        await branches.wait(wait)
+        if (value := _received(wait, kind)) is not SKIP:
+            return value

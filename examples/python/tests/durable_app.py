@@ -84,6 +84,45 @@ def define(q):
         except dtss.Error as error:
             return [str(error), repr(dtss.receive("review", Review))]
 
+    def review_kind():
+        return dict if os.path.exists("deployed") else Review
+
+    @durable
+    def reviewed():
+        note("before")
+        return [repr(dtss.receive("review", review_kind())), dtss.receive("review")]
+
+    @durable(retries=1, backoff=0.01)
+    async def areviewed():
+        return repr(await dtss.areceive("review", Review))
+
+    @durable
+    def retyped():
+        note(repr(dtss.receive("review", int if os.path.exists("deployed") else str)))
+        dtss.receive("go")
+
+    @durable
+    def compensating():
+        try:
+            dtss.receive("review", Review)
+        except dtss.Error:
+            note("refund")
+            raise
+
+    @q.task(name="blob")
+    def blob():
+        return "x" * 1000000
+
+    @durable
+    def greedy():
+        blob.submit_many([()] * 17).results()
+
+    @durable
+    def restless():
+        if not os.path.exists("deployed"):
+            dtss.sleep(0.001)
+        dtss.receive("go")
+
     @durable
     def stubborn():
         try:

@@ -51,6 +51,86 @@ def test_messages_keep_their_order_and_a_key_acts_once(flows):
     assert problem.startswith("message 'review' does not match") and review == repr(Review("ann", (1, 2)))
 
 
+def test_a_retry_skips_a_message_that_has_failed_the_job(flows, tmp_path):
+    def failed_by(value):
+        job = flows.reviewed.submit()
+        job.send("review", value)
+        with pytest.raises(dtss.Failed, match="message 'review' .* send a corrected one"):
+            job.result(30)
+        return job.retry()
+
+    good = Review("ann", (1, 2))
+    job = failed_by(True)
+    job.send("review", good)
+    job.send("review", "second")
+    assert job.result(30) == [repr(good), "second"] and not job.info().warnings and flows.effects() == ["before"]
+
+    job = flows.areviewed.submit()
+    job.send("review", True)
+    job.send("review", good)
+    assert job.result(30) == repr(good)
+
+    job = flows.reviewed.submit()
+    job.send("review", {"reviewer": 1})
+    with pytest.raises(dtss.Failed):
+        job.result(30)
+    (tmp_path / "deployed").touch()
+    job = job.retry()
+    job.send("review", "second")
+    assert job.result(30) == ["{'reviewer': 1}", "second"] and not job.info().warnings
+
+
+def test_a_message_that_the_job_has_acted_on_is_never_skipped(flows, place, tmp_path):
+    retyped, compensating = flows.retyped.submit(), flows.compensating.submit()
+    retyped.send("review", "fine")
+    place.until(lambda: "'go'" in retyped.why().replace('"', "'"))
+    (tmp_path / "deployed").touch()
+    retyped.send("review", 1)
+    retyped.send("go")
+    compensating.send("review", True)
+    for job in retyped, compensating:
+        with pytest.raises(dtss.Failed):
+            job.result(30)
+        with pytest.raises(dtss.Failed, match="message 'review'"):
+            job.retry().result(30)
+    assert flows.effects() == ["'fine'", "refund"]
+
+
+@pytest.mark.parametrize("is_deployed", [True, False])
+def test_a_message_with_an_unknown_field_waits_for_other_code(flows, place, tmp_path, is_deployed):
+    newer, good = {"reviewer": "bob", "points": [], "dry_run": True}, Review("ann", ())
+    job = flows.reviewed.submit()
+    job.send("review", newer)
+    if flows.mode == "inline":  # There is no other code.
+        with pytest.raises(dtss.Failed, match="has no field dry_run"):
+            job.result(30)
+    else:
+        place.until(lambda: "has no field dry_run" in job.why())
+        if not is_deployed:
+            job.cancel()
+    if is_deployed:
+        (tmp_path / "deployed").touch()
+    if flows.mode == "inline" or not is_deployed:
+        job = job.retry()
+    job.send("review", good)
+    if is_deployed:
+        assert job.result(30) == [repr(newer), {"reviewer": "ann", "points": []}]
+    else:
+        job.send("review", "second")
+        assert job.result(30) == [repr(good), "second"]
+
+
+def test_errors_and_warnings_show_no_internal_names(flows, place, tmp_path):
+    with pytest.raises(dtss.Failed, match="the results of the awaited jobs exceed .*16 MiB.*; return less"):
+        flows.greedy.submit().result(60)
+    job = flows.restless.submit()
+    flows.waits(job)
+    (tmp_path / "deployed").touch()
+    job.send("go")
+    with pytest.warns(dtss.DtssWarning, match="^[^#]*sleep[^#]*$"):
+        job.result(30)
+
+
 def test_code_that_unwinds_or_catches_the_suspension_starts_no_step(flows):
     job = flows.stubborn.submit()
     flows.waits(job)
@@ -85,7 +165,7 @@ def test_the_failure_of_a_child_is_recorded_only_if_the_parent_survives_it(flows
     (tmp_path / "broken-x").touch()
     assert flows.parent.submit("x", True).result(30) == ["failed", "exit", "ValueError: cannot summarize x"]
     job = flows.parent.submit("x", False)
-    with pytest.raises(dtss.Failed, match="cannot summarize x"):
+    with pytest.raises(dtss.Failed, match=r"cannot summarize x; retry job \d+ before this one"):
         job.result(30)
     (tmp_path / "broken-x").unlink()
     flows.q.job(flows.q.jobs(task="summarize")[0].id).retry().result(30)

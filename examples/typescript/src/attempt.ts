@@ -3,7 +3,8 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { inspect } from "node:util";
 import type { Hooks, JobStart } from "./hooks.js";
-import { Fatal, type Job, type Progress, RetryAfter, Snooze, StepFailed, type StepOptions, Stopped, Suspended } from "./job.js";
+import { Fatal, type Job, JobFailed, type Progress, RetryAfter, Snooze, StepFailed, type StepOptions } from "./job.js";
+import { Stopped, Suspended } from "./job.js";
 import type { StepPage } from "./journal.js";
 import { type Dependency, checkInputs, decodeDependency, encodeResult, messageOf } from "./results.js";
 import { Run } from "./run.js";
@@ -28,6 +29,8 @@ const FOREIGN_AWAIT_MS = 1_000;
 /** A timer of Node.js cannot wait longer. */
 const TIMER_MS_MAX = 2 ** 31 - 1;
 const ERROR_BYTES_MAX = 65_536;
+/** The first line of an error is cut to this length, so that the advice after it fits into the outcome. */
+const ADVISED_CHARACTERS_MAX = 200;
 const MESSAGE_BYTES_MAX = 255;
 
 export type AnyHandler = (args: unknown, job: Job) => unknown;
@@ -105,8 +108,9 @@ function addMethods(job: Job, scope: Scope): void {
   });
 }
 
-function failure(error: unknown): Outcome {
-  const text = Buffer.from(inspect(error).replaceAll("\0", "\\0")).toString("utf8", 0, ERROR_BYTES_MAX);
+function failure(error: unknown, advice = ""): Outcome {
+  const advise = (line: string) => (advice ? `${line.slice(0, ADVISED_CHARACTERS_MAX)}; ${advice}` : line);
+  const text = Buffer.from(inspect(error).replace(/.*/, advise).replaceAll("\0", "\\0")).toString("utf8", 0, ERROR_BYTES_MAX);
   const cause = decisiveError(error);
   const next = cause instanceof RetryAfter ? { retry_after_ms: wholeMs(cause.ms) } : { retry: !(cause instanceof Fatal) };
   return { verb: "fail", body: { error: text, ...next } };
@@ -198,11 +202,13 @@ export class Attempt {
       return this.stopReason && this.hasReadSignal ? this.interruption() : this.completion();
     } catch (thrown) {
       this.handlerEnd ??= "thrown";
+      const waitsAgain = thrown instanceof JobFailed && this.steps?.journal.holds(`#result/${thrown.id}`);
+      const advice = waitsAgain ? `retry job ${thrown.id} before this one` : "";
       const error = this.steps ? await this.steps.fail(thrown) : thrown;
       if (error instanceof Suspended) return { verb: "suspend", body: {} };
       this.noteFailure(error);
       if (error instanceof Snooze) return { verb: "release", body: { delay_ms: wholeMs(error.ms) } };
-      return this.stopReason === "shutdown" ? { verb: "release", body: {} } : failure(error);
+      return this.stopReason === "shutdown" ? { verb: "release", body: {} } : failure(error, advice);
     }
   }
 

@@ -46,6 +46,11 @@ export class Journal {
     }
   }
 
+  /** Return true if the record of this name is held, so that a failure of the job drops it. */
+  holds(name: string): boolean {
+    return this.held.some((record) => record.name === name);
+  }
+
   get hasHeldRecords(): boolean {
     return this.held.length > 0 || this.isStoringHeld;
   }

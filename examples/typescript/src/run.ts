@@ -14,6 +14,8 @@ const RECHECK_MS = 200;
 const LAST_STEPS_MS = 30_000;
 /** A job whose records or requests are in doubt runs again after this time, without using a retry. */
 export const OUTAGE_SNOOZE_MS = 5_000;
+const RECORDS_TOO_BIG = "cannot record a step: the awaited results, messages and steps of this job exceed 16 MiB; " +
+  "return less from each, such as an ID, or split the job";
 const WAITS_FIX = "use results(ids) for a list of jobs, and the option timeout of receive instead of a race with sleep";
 
 /** The services of the attempt. */
@@ -210,6 +212,8 @@ export class Run {
       if (error.status !== 400 && error.status !== 404 && error.reason !== "cannot_wait" && error.reason !== "too_many_waits")
         throw this.abort(error);
       const fix = error.reason === "too_many_waits" ? `; ${WAITS_FIX}` : "";
+      if (error.code === "TOO_BIG" && error.message.includes("of step records in a task"))
+        throw this.abort(new Fatal(RECORDS_TOO_BIG, { cause: error }));
       const action = path === "wait" ? "wait" : "record a step";
       throw this.abort(new Fatal(`cannot ${action}: ${error.message}${fix}`, { cause: error }));
     }

@@ -177,6 +177,11 @@ both("children are submitted once, and their results and failures are replayed",
   assert.equal(seen.size, 1);
 });
 
+both("the failure of a child tells to retry it first", async (d) => {
+  const id = await d.start(async () => d.client.result(await d.client.submit("add", { a: -1, b: 0 })));
+  await assert.rejects(d.result(id), /negative.*; retry job \d+ before this one/);
+});
+
 both("a submit whose arguments change between runs fails the job", async (d) => {
   let runs = 0;
   const id = await d.start(async (job) => {
@@ -228,7 +233,7 @@ scenario("large values are read in pages, and the limits have clear errors", asy
       if (i === 2) await job.sleep(100);
     }
   }, RETRIES);
-  await assert.rejects(d.result(id), /cannot record a step: .*(16 MiB|16777216)/);
+  await assert.rejects(d.result(id), /cannot record a step: .*16 MiB; return less/);
   assert.equal(calls, 8);
   const test = new TestScheduler<Jobs>({ any: (value, job) => job.step("bad", () => (value ? `${text}x` : new Set())) });
   await assert.rejects(test.result(await test.submit("any", true)), /step "bad": its value has 2097153 bytes/);

@@ -114,6 +114,16 @@ static void warning_advise_artifacts(struct sentence *out, const char *list)
 	}
 }
 
+/* Returns the text for a record that is no step, whose name starts with "#" and means nothing to a user. */
+static const char *warning_unreplayed_text(const char *name)
+{
+	if (strncmp(name, "#sleep", strlen("#sleep")) == 0)
+		return "ended without reaching a recorded sleep; name the sleeps that a deploy may add or remove";
+	if (strncmp(name, "#submit/", strlen("#submit/")) == 0 || strncmp(name, "#send/", strlen("#send/")) == 0)
+		return "ended without reaching a recorded submit or send; if a deploy has changed it, it has taken effect twice, so give it a key";
+	return "ended without reaching a recorded wait; a deploy has probably removed it, so its message or result was not used";
+}
+
 /* attempt is 0 for a warning that the task's own attempts do not have. argument may be NULL. */
 static struct dtss_warning warning_describe(const struct dtss_task_view *task, uint32_t attempt, uint32_t reason,
 					    const char *argument)
@@ -129,6 +139,8 @@ static struct dtss_warning warning_describe(const struct dtss_task_view *task, u
 
 	if (reason == DTSS_WARNING_MASKED_OUTPUT && argument == NULL)
 		wording.text = WARNING_UNSTORED_TEXT;
+	if (reason == DTSS_WARNING_UNREPLAYED_STEPS && argument != NULL && argument[0] == '#')
+		wording.text = warning_unreplayed_text(argument);
 	argument = argument != NULL ? argument : wording.default_argument;
 	sentence_add(&out, wording.subject == DTSS_SUBJECT_ATTEMPT && attempt == 0 ? "an index of task " : "task ");
 	sentence_number(&out, is_index ? task->spec->array_of : task->id.v);

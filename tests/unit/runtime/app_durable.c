@@ -288,7 +288,8 @@ START_TEST(the_failure_of_a_child_is_recorded_only_if_the_parent_goes_on)
 	SUCCEEDS(dtss_app_handle(app, "repairable", fail_until_repaired, NULL));
 	id = app_add("flow", _i ? "escape" : "", NULL);
 	if (_i)
-		RETURNS(dtss_app_wait(app, id, APP_WAIT_MS), DTSS_E_FAILED, "out of stock");
+		RETURNS(dtss_app_wait(app, id, APP_WAIT_MS), DTSS_E_FAILED,
+			"out of stock; retry job 2 before this one");
 	else
 		await_reason(id, DTSS_REASON_AWAITING_MESSAGE);
 	SUCCEEDS(dtss_app_retry(app, repairable, NULL));
