@@ -2,6 +2,7 @@
 #include <check.h>
 #include <stdio.h>
 #include <string.h>
+#include "core/driver.h"
 #include "faults/fuzz/support/fuzz.h"
 #include "support/engine.h"
 
@@ -14,6 +15,8 @@
 #define TASKS_MAX 40
 #define AGENTS 3
 #define KEYS 4
+#define PLACEMENTS 3
+#define MAIL_VERBS 4 /* the last ones in the table; half of all inputs leave them out */
 
 static struct engine e;
 static struct task_model {
@@ -28,6 +31,9 @@ static struct task_model {
 	int agent;          /* who has it; -1: nobody */
 	int fresh;          /* it was leased since it was looked at last */
 	int lost;           /* its last attempt may have been */
+	uint64_t messages;  /* the number that it has got */
+	uint64_t received;  /* the number that it has recorded */
+	uint64_t suspended; /* the fencing token of its last run that has suspended, or 0 */
 } tasks[TASKS_MAX + 1];
 static uint64_t task_count, last_ns; /* when all was compared last */
 static int shaken[AGENTS];           /* the agent was silent, or was born again: what it had may be lost */
@@ -134,6 +140,8 @@ static void look_at_ready(int free_slots, int instant)
 		if (tasks[ready].state != DTSS_TASK_READY)
 			continue;
 		ck_assert_msg(!free_slots, "L4: task %u waits", (unsigned)ready);
+		if (tasks[ready].suspended)
+			continue; /* A resumed job queues behind the others. */
 		for (leased = 1; instant && !tasks[ready].fresh && leased <= task_count; leased++)
 			ck_assert_msg(!tasks[leased].fresh || tasks[leased].state != DTSS_TASK_LEASED ||
 					      comes_first(leased, ready),
@@ -179,6 +187,8 @@ static void compare(int instant)
 		uint32_t now = engine_state(&e, (dtss_task_id){ id }), was = t->state;
 
 		follow(t, now);
+		if (now == DTSS_TASK_DELAYED && t->suspended && t->suspended == engine_fence(&e, id_of(t)))
+			ck_assert_msg(t->received == t->messages, "task %u has missed its wake-up", (unsigned)id);
 		t->fresh = was != now &&
 			   (now == DTSS_TASK_READY || (now == DTSS_TASK_LEASED && was == DTSS_TASK_READY));
 		if (now == DTSS_TASK_LEASED && now != was)
@@ -321,6 +331,94 @@ static void do_report(struct fuzz_in *in)
 		ck_assert_int_eq(rc, DTSS_E_FENCED);
 }
 
+/* The value of a message is its number. */
+static void send_to(struct task_model *t, int repeats)
+{
+	const uint64_t number = t->messages + 1;
+	char key[24];
+	const struct dtss_send send = {
+		sizeof send, id_of(t), .name = "m", .value = &number, .value_len = sizeof number, .key = key
+	};
+	int rc;
+
+	snprintf(key, sizeof key, "%llu", (unsigned long long)(repeats ? t->messages : number));
+	rc = mail_send(e.s, e.now, &send);
+	ck_assert_int_eq(rc, !exists(t) || ended(t->state) ? DTSS_E_STATE : repeats);
+	if (rc != 0)
+		return;
+	t->messages++;
+	t->due_ns = t->due_ns == INT64_MAX ? 0 : t->due_ns;
+}
+
+static void do_send(struct fuzz_in *in)
+{
+	struct task_model *t = any(in);
+
+	send_to(t, exists(t) && t->messages > 0 && fuzz_below(in, 4) == 3);
+}
+
+static void suspend(struct task_model *t)
+{
+	struct dtss_report r = { .size = sizeof r, .task = id_of(t), .kind = DTSS_REPORT_ENDED };
+
+	r.fence = t->suspended = engine_fence(&e, id_of(t));
+	r.attempt = engine_attempt(&e, id_of(t));
+	ck_assert_int_eq(dtss_outcome_set_control(&r.outcome, DTSS_CONTROL_SUSPEND, 0), 0);
+	forget(t);
+	ck_assert_int_eq(dtss_sched_report(e.s, e.now, &r), 0);
+	t->state = DTSS_TASK_DELAYED;
+	t->due_ns = t->received == t->messages ? INT64_MAX : 0;
+	t->lost = 0;
+}
+
+/* The job has recorded its next message. The engine does not always learn of that. */
+static void record(struct fuzz_in *in, struct task_model *t, const struct dtss_wait *wait)
+{
+	const struct dtss_step_record stored = { .size = sizeof stored,
+						 .name = wait->step,
+						 .kind = DTSS_STEP_WAIT,
+						 .verdict = DTSS_VERDICT_MESSAGE,
+						 .message_name = wait->message_name,
+						 .message_number = ++t->received };
+
+	if (fuzz_below(in, 2))
+		ck_assert_int_eq(mail_recorded(e.s, wait->task, wait->fence, &stored), 1);
+}
+
+/* The job asks for its next message. It may ignore the verdict, and a message may overtake its suspension. */
+static void do_receive(struct fuzz_in *in)
+{
+	struct task_model *t = any(in);
+	char step[24];
+	struct dtss_wait wait = { sizeof wait, id_of(t), .step = step, .message_name = "m",
+				  .last_message = t->received };
+	struct dtss_wait_result result;
+	const uint64_t next = t->received + 1, how = fuzz_below(in, 4);
+	int rc;
+
+	if (!exists(t))
+		return;
+	snprintf(step, sizeof step, "%llu", (unsigned long long)next);
+	wait.fence = engine_fence(&e, id_of(t));
+	rc = mail_wait(e.s, e.now, &wait, &(struct mail_jobs_state){ 0 }, &result);
+	ck_assert_int_eq(rc, runs(t->state) ? 0 : DTSS_E_FENCED);
+	if (rc != 0)
+		return;
+	ck_assert_uint_eq(result.verdict, next <= t->messages ? DTSS_VERDICT_MESSAGE : DTSS_VERDICT_SUSPEND);
+	if (result.verdict == DTSS_VERDICT_MESSAGE) {
+		ck_assert(result.message_number == next && result.value_len == sizeof next);
+		ck_assert_mem_eq(result.value, &next, sizeof next);
+		if (how != 3)
+			record(in, t, &wait);
+		ck_assert_int_eq(value_put(e.s, e.now, "event", "", 0),
+				 0); /* Dropping a message has no event of its own. */
+	} else if (how != 3) {
+		if (how == 2)
+			send_to(t, 0);
+		suspend(t);
+	}
+}
+
 /* Its list says that what was started runs. */
 static void beat(struct engine_agent *a)
 {
@@ -367,12 +465,13 @@ static void do_restart(struct fuzz_in *in)
 		engine_takeover(&e);
 }
 
-static void step(struct fuzz_in *in)
+static void step(struct fuzz_in *in, int has_mail)
 {
-	static void (*const verbs[])(struct fuzz_in * in) = { do_submit, do_report,   do_pass,   do_restart,
-							      do_submit, do_operator, do_report, do_agent,
-							      do_submit, do_operator, do_report, do_pass };
-	size_t verb = fuzz_below(in, sizeof verbs / sizeof *verbs);
+	static void (*const verbs[])(struct fuzz_in * in) = { do_submit, do_report,   do_pass,    do_restart,
+							      do_submit, do_operator, do_report,  do_agent,
+							      do_submit, do_operator, do_report,  do_pass,
+							      do_send,   do_receive,  do_receive, do_send };
+	size_t verb = fuzz_below(in, sizeof verbs / sizeof *verbs - (has_mail ? 0 : MAIL_VERBS));
 
 	verbs[verb](in);
 	compare(verbs[verb] != do_pass && verbs[verb] != do_restart);
@@ -384,17 +483,18 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	static const char *const names[AGENTS] = { "a", "b", "c" };
 	struct dtss_config cfg = { .size = sizeof cfg };
 	struct fuzz_in in = { data, size };
+	const uint32_t variant = (uint32_t)fuzz_below(&in, (uint64_t)2 * PLACEMENTS);
 	int i;
 
 	memset(shaken, 0, sizeof shaken);
 	task_count = 0;
-	cfg.placement = (uint32_t)fuzz_below(&in, 3);
+	cfg.placement = variant % PLACEMENTS;
 	engine_open(&e, &cfg);
 	last_ns = e.now.mono_ns;
 	for (i = 0; i < AGENTS; i++)
 		engine_beat(&e, engine_agent(&e, names[i], (uint32_t)i + 1, NULL));
 	for (i = 0; i < STEPS_MAX && in.left > 0; i++)
-		step(&in);
+		step(&in, variant < PLACEMENTS);
 	engine_close(&e);
 	return 0;
 }
