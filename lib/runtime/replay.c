@@ -33,10 +33,12 @@ int replay_halt(struct hub_job *job, enum hub_halt halt, int error, const struct
 
 int replay_fail(struct hub_job *job, int error, struct hub_problem *problem)
 {
+	const int lacks_room = error == DTSS_E_CONFLICT && problem->reason == DTSS_REASON_STORE_FULL;
+
 	/* The scheduler decides the outcome of a fenced attempt, whose handler may still submit its cleanup. */
 	if (!job->is_durable || error == DTSS_E_FENCED)
 		return hub_job_note(job, error);
-	if (!dtss_error_is_temporary(error) && error != DTSS_E_CLOSED)
+	if (!dtss_error_is_temporary(error) && error != DTSS_E_CLOSED && !lacks_room)
 		return replay_halt(job, HUB_HALT_FATAL, error, problem);
 	job->outages++;
 	return replay_halt(job, HUB_HALT_ABORT, error, problem);

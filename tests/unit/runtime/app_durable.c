@@ -648,6 +648,42 @@ START_TEST(unread_messages_leave_room_for_steps_in_a_small_store)
 }
 END_TEST
 
+#define HOARDERS 6 /* The steps of all but one fit into the store. */
+
+static int hoard(struct dtss_job *job, void *ctx)
+{
+	app_increment(ctx);
+	return dtss_job_set_result(job, large, 100000);
+}
+
+static int hoard_and_receive(struct dtss_job *job, void *ctx)
+{
+	(void)ctx;
+	TRY(dtss_job_step(job, "hoard", hoard, &works, NULL, NULL, NULL));
+	TRY(dtss_job_receive(job, "go", -1, NULL, NULL));
+	app_increment(&runs);
+	return 0;
+}
+
+START_TEST(a_store_without_room_for_a_step_delays_the_job)
+{
+	const struct dtss_app_options options = { .size = sizeof options, .store_bytes_max = 1 << 20 };
+	dtss_task_id ids[HOARDERS];
+
+	app_reopen(NULL, &options);
+	SUCCEEDS(dtss_app_handle_durable(app, "flow", hoard_and_receive, NULL));
+	for (int i = 0; i < HOARDERS; i++)
+		ids[i] = app_add("flow", "", NULL);
+	SUCCEEDS(dtss_app_start(app, 1));
+	EVENTUALLY(works > HOARDERS || dtss_task_state_terminal(app_info(ids[HOARDERS - 1])->state));
+	ck_assert_int_gt(works, HOARDERS);
+	SUCCEEDS(dtss_app_cancel(app, ids[0]));
+	SUCCEEDS(dtss_app_cancel(app, ids[1]));
+	EVENTUALLY(dtss_app_send(app, ids[HOARDERS - 1], "go", "", 0, NULL) == 0);
+	EVENTUALLY(runs == 1);
+}
+END_TEST
+
 static void add_tests(TCase *tcase)
 {
 	tcase_add_test(tcase, a_sleep_ends_the_run_and_uses_no_retry);
@@ -672,6 +708,8 @@ static void add_tests(TCase *tcase)
 	tcase_add_test(tcase, a_misplaced_call_fails_the_job_for_good);
 	tcase_add_test(tcase, unread_messages_leave_room_for_steps_in_a_small_store);
 	tcase_add_test(tcase, bad_arguments_are_refused);
+	if (app_place != APP_FILE) /* This takes ten seconds. */
+		tcase_add_test(tcase, a_store_without_room_for_a_step_delays_the_job);
 }
 
 Suite *suite_unit_app_durable(void)
