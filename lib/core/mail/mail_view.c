@@ -7,6 +7,7 @@
 #define VIEW_NAMED_WAITS_MAX                                                                                           \
 	4 /* An explanation only counts the further waits, and likewise the further jobs of a wait. */
 #define VIEW_NAMED_JOBS_MAX 3
+#define VIEW_NAMED_UNREAD_MAX 3
 #define VIEW_DRIFT_NS (1000 * NS_PER_MS)
 
 uint64_t mail_first(const struct dtss_sched *s, dtss_task_id id)
@@ -225,6 +226,45 @@ static size_t explain_waits(const struct dtss_sched *s, const struct mailbox *bo
 	return count;
 }
 
+static int view_awaits_message(const struct mailbox *box)
+{
+	for (size_t i = 0; i < box->wait_count; i++)
+		if (box->waits[i].message_name)
+			return 1;
+	return 0;
+}
+
+static int view_is_listed(const char *const *names, size_t count, const char *name)
+{
+	for (size_t i = 0; i < count; i++)
+		if (text_same(names[i], name))
+			return 1;
+	return 0;
+}
+
+/* A sender may have misspelt the awaited name. A name is left out rather than cut, which could split a character. */
+static void explain_unread(const struct dtss_sched *s, const struct mailbox *box, struct sentence *out)
+{
+	static const char opening[] = "; it has unread messages named ", rest[] = ", ...";
+	const struct inbox *inbox = inbox_find(s, box->first);
+	const char *named[VIEW_NAMED_UNREAD_MAX];
+	size_t count = 0;
+
+	for (size_t i = 0; i < inbox->count; i++) {
+		const char *name = inbox->messages[i].name, *before = count == 0 ? opening : ", ";
+
+		if (view_is_listed(named, count, name))
+			continue;
+		if (count == VIEW_NAMED_UNREAD_MAX ||
+		    strlen(before) + strlen(name) + strlen("\"\"") + strlen(rest) > out->left) {
+			sentence_add(out, count == 0 ? "; it has unread messages" : rest);
+			return;
+		}
+		sentence_quoted(out, before, name, "");
+		named[count++] = name;
+	}
+}
+
 uint64_t explain_suspension(const struct dtss_sched *s, struct dtss_time now, const struct task *t,
 			    struct sentence *out)
 {
@@ -244,5 +284,7 @@ uint64_t explain_suspension(const struct dtss_sched *s, struct dtss_time now, co
 			     first->message_name || first->jobs ? "; the wait times out in " : "; its sleep ends in ");
 	if (first || box.wait_count == 0)
 		sentence_rounded_span(out, left_ms);
+	if (view_awaits_message(&box))
+		explain_unread(s, &box, out);
 	return left_ms;
 }

@@ -91,6 +91,7 @@ struct node_guests {
 	struct dtss_guest *routed;  /* the program that got the last message, and mostly gets the next; or NULL */
 	uint8_t hash_key[DTSS_IDENTITY_LEN]; /* for both maps: the identity of the store when they were last empty */
 	size_t count;
+	uint64_t warnings;       /* of finished tasks, when node_guests_tell() last looked */
 	int may_have_departures; /* 1: node_declared_settle() must look at the workers. */
 	int has_undecided;       /* 1: It has left a schedule as it is, until a suspicious worker is back or offline. */
 	struct link_stream declarers; /* a cache of the names of the values declared/CLIENT; see declared.c */

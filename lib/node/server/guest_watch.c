@@ -103,8 +103,26 @@ int node_guest_await(struct dtss_guest *guest, struct dtss_time now, const struc
 	return 1;
 }
 
-/* Returns 1 if the wait is over. An event is durable, and spares the store a lookup of the task. */
-static int guest_awaited(struct dtss_node *n, struct node_request *r)
+/* Returns 1 if a task has finished with a warning since the last call. */
+static int guests_note_warnings(struct dtss_node *n)
+{
+	struct dtss_attempt_stats stats = { .size = sizeof stats };
+	const uint64_t before = n->guests->warnings;
+
+	if (n->sched == NULL)
+		return 0;
+	dtss_sched_attempt_stats(n->sched, &stats);
+	n->guests->warnings = 0;
+	for (size_t i = 0; i < sizeof stats.warnings / sizeof stats.warnings[0]; i++)
+		n->guests->warnings += stats.warnings[i];
+	return n->guests->warnings != before;
+}
+
+/*
+ * Returns 1 if the wait is over. An event is durable, and spares the store a lookup of the task. It does not show warnings, so
+ * the client must read a task that may have one.
+ */
+static int guest_awaited(struct dtss_node *n, struct node_request *r, int may_have_warning)
 {
 	const int is_live = n->sched != NULL && dtss_sched_fence_live(n->sched, r->task, OP_LOG(r).chunk.fence);
 	const struct dtss_event *end = NULL;
@@ -113,10 +131,10 @@ static int guest_awaited(struct dtss_node *n, struct node_request *r)
 		if (n->events[i].type == DTSS_EVENT_TASK && n->events[i].task == r->task.v &&
 		    dtss_task_state_terminal(n->events[i].to))
 			end = &n->events[i];
-	if (end == NULL && n->awake_ns < OP_LOG(r).deadline_ns)
+	if (!may_have_warning && end == NULL && n->awake_ns < OP_LOG(r).deadline_ns)
 		return 0;
 	node_queue_remove(r);
-	if (end == NULL || end->to != DTSS_TASK_SUCCEEDED || end->fence != OP_LOG(r).chunk.fence) {
+	if (may_have_warning || end == NULL || end->to != DTSS_TASK_SUCCEEDED || end->fence != OP_LOG(r).chunk.fence) {
 		node_answer(n, r, 0, 0);
 		return 1;
 	}
@@ -145,6 +163,7 @@ static int guest_tell_filtered(struct dtss_node *n, struct node_request *r)
 int node_guests_tell(struct dtss_node *n)
 {
 	const struct cell_hooks *cells = n->ops->cells;
+	const int has_new_warnings = n->guests->watchers.head != NULL && guests_note_warnings(n);
 	struct node_request *r, *next;
 	int count = 0;
 
@@ -152,7 +171,7 @@ int node_guests_tell(struct dtss_node *n)
 	for (r = n->guests->watchers.head; r != NULL; r = next) {
 		next = r->next;
 		if (r->answer.type == DTSS_REQUEST_LOG_READ) {
-			count += guest_awaited(n, r);
+			count += guest_awaited(n, r, has_new_warnings);
 			continue;
 		}
 		if (cells != NULL && cells->waiters_tell(n, r)) {

@@ -64,13 +64,20 @@ START_TEST(a_message_makes_the_job_ready_without_a_tick)
 	ck_assert_str_eq(engine_text(&e, job), "waits for message \"go\", without a timeout");
 	hand_over(_i);
 	send_text("other", "no");
+	send_text("other", "again");
 	assert_state(DTSS_TASK_DELAYED);
+	ck_assert_str_eq(engine_text(&e, job),
+			 "waits for message \"go\", without a timeout; it has unread messages named \"other\"");
+	send_text("b", "");
+	send_text("c", "");
+	send_text("d", "");
+	ck_assert_ptr_nonnull(strstr(engine_text(&e, job), " named \"other\", \"b\", \"c\", ..."));
 	ck_assert_int_eq(send_keyed("go", "yes", NULL), 0);
 	assert_state(DTSS_TASK_READY);
 	hand_over(_i);
 	resume();
 	(void)receive("r", "go", 0, FOREVER);
-	assert_message("yes", 2);
+	assert_message("yes", 6);
 }
 END_TEST
 

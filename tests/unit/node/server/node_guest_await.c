@@ -76,6 +76,27 @@ START_TEST(a_held_read_gets_the_same_response_as_a_later_one)
 }
 END_TEST
 
+START_TEST(a_task_with_a_warning_must_be_read_with_get)
+{
+	const struct dtss_typed_outcome typed = { .size = sizeof typed,
+						  .cause = DTSS_CAUSE_EXIT,
+						  .warning_count = 1,
+						  .warnings = { { DTSS_WARNING_UNREPLAYED_STEPS, "charge" } } };
+	struct dtss_answer answer = { .size = sizeof answer };
+	char text[DTSS_DETAIL_LEN_MAX + 1];
+	struct dtss_outcome outcome;
+
+	ck_assert_int_eq(dtss_outcome_pack(&typed, &outcome, text), 0);
+	ck_assert(!responds(1, &answer));
+	ck_assert_int_eq(dtss_node_finish(worker.node, bridge_now(&bridge), work.fence, &outcome), 0);
+	for (int i = 0; i < 2; i++, ask()) {
+		ck_assert(responds(0, &answer));
+		ck_assert_int_eq(answer.result, 0);
+		ck_assert_uint_eq(answer.u.log.ended, 0);
+	}
+}
+END_TEST
+
 START_TEST(a_read_is_held_for_15_ms)
 {
 	struct dtss_answer answer = { .size = sizeof answer };
@@ -95,6 +116,7 @@ Suite *suite_unit_node_guest_await(void)
 
 	tcase_add_checked_fixture(tcase, setup, teardown);
 	tcase_add_loop_test(tcase, a_held_read_gets_the_same_response_as_a_later_one, 0, 3);
+	tcase_add_test(tcase, a_task_with_a_warning_must_be_read_with_get);
 	tcase_add_test(tcase, a_read_is_held_for_15_ms);
 	suite_add_tcase(suite, tcase);
 	return suite;
