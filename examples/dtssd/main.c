@@ -682,6 +682,8 @@ static void one_round(struct dtssd *d)
 	int accepted;
 
 	s->now = dtss_now();
+	dtss_node_outboxes_read(s->node, s->now,
+				s->sql_outbox ? sql_outbox_read_ns(s->sql_outbox) : outboxes_read_ns(s->outboxes));
 	series_sample(s);
 	server_look(s);
 	raft_peers_step(s);

@@ -13,6 +13,7 @@ import (
 	"os"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"time"
 )
@@ -46,6 +47,10 @@ type cluster struct {
 	joins     int                  // requests for the first link that a cell with workers was allowed to refuse
 
 	misconfigured bool // TLS has failed, or a server that is not dtssd has responded.
+
+	// Any goroutine may use these, and token and tls.
+	linked atomic.Value // the route of the last link
+	caller atomic.Value // the name of the token, once SendTx has needed it
 }
 
 func validAddress(address string) bool {
@@ -273,6 +278,7 @@ func (c *cluster) upgrade(ctx context.Context, dialer net.Dialer, address, to st
 	}
 	if err == nil && response.StatusCode == http.StatusSwitchingProtocols {
 		c.shared = response.Header.Get("Dtss-Epoch") != ""
+		c.linked.Store(route{address, to})
 		conn.SetDeadline(time.Time{})
 		return w, "", nil
 	}

@@ -146,6 +146,7 @@ func (j *Jobs) sendAs(ctx context.Context, step string, e envelope) (uint64, err
 		w.given(e.Queue)
 		w.text(e.Name)
 		w.given(e.Key)
+		w.u64(0) // written_ns
 		w.u32(uint32(len(e.Value)))
 		w.b = append(w.b, e.Value...)
 	})
@@ -160,6 +161,9 @@ func (j *Jobs) sendAs(ctx context.Context, step string, e envelope) (uint64, err
 //
 // If the scheduler refuses the message after the commit, for example because the job has finished, a failed task with the label
 // dtss:refused shows the reason.
+//
+// If the scheduler uses tokens, the job must belong to the owner dtss:outbox, and only that token may address it by its Key.
+// Otherwise the error is ErrDenied.
 //
 // For a transaction of pgx, use SendPgx.
 func (j *Jobs) SendTx(ctx context.Context, tx *sql.Tx, to Recipient, m Message) error {
@@ -183,6 +187,9 @@ func (j *Jobs) sendTx(ctx context.Context, tx rowQuery, to Recipient, m Message)
 		return nil
 	}
 	if err := j.checkTx(ctx, tx, "SendTx", nil); err != nil {
+		return err
+	}
+	if err := j.checkSendRights(ctx, to); err != nil {
 		return err
 	}
 	if err := tx.inSavepoint(ctx, nil, j.rowStatement(), []any{row, hex.EncodeToString(e.Value)}, new(string)); err != nil {

@@ -100,6 +100,8 @@ struct dtss_send {
 	const void *value;
 	size_t value_len; /* at most DTSS_MESSAGE_VALUE_LEN_MAX */
 	const char *key;  /* A repetition with this key, of at most DTSS_NAME_LEN_MAX bytes, adds nothing. NULL: none */
+	/* Wall clock: when it was written to an outbox, which then counts as the time of the send. 0: it is sent directly. */
+	int64_t written_ns;
 };
 
 struct dtss_send_result {

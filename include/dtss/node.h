@@ -605,6 +605,13 @@ DTSS_API int dtss_node_extend_leases(struct dtss_node *node, uint64_t long_job_m
 DTSS_API int dtss_node_retention(struct dtss_node *node, const struct dtss_retention *retention);
 /* Returns 1 once the node has received a submission or a worker's heartbeat. Reads and schedules do not count. */
 DTSS_API int dtss_node_has_activity(const struct dtss_node *node);
+/*
+ * For a server that reads outboxes: the node has been given every row that was committed before the monotonic time read_ns.
+ * DTSS_NEVER, the default: there are no outboxes. A send to an unknown key, and the timeout of a wait for a message, await this.
+ */
+DTSS_API void dtss_node_outboxes_read(struct dtss_node *node, struct dtss_time now, uint64_t read_ns);
+#define DTSS_OUTBOX_WAIT_MS 5000     /* One request waits at most this long for the outboxes. */
+#define DTSS_OUTBOX_LAG_MS_MAX 60000 /* No request waits once read_ns has not changed for this long. */
 /* Refuses new tasks while dtss_node_tasks_bytes() is at least bytes_max. 0, the default, removes the limit.
  * DTSS_E_UNSUPPORTED: the node is a client of another. */
 DTSS_API int dtss_node_limit_tasks_bytes(struct dtss_node *node, uint64_t bytes_max);

@@ -28,6 +28,8 @@ struct outbox {
 	char stalled[PROBLEM_SENTENCE_MAX]; /* why rows are left waiting, or "" */
 	uint64_t logged_held;               /* the number of held rows that the log last showed */
 	int64_t sweep_credit;               /* Each accepted row lets the sweep list one task. */
+	uint64_t read_ns;                   /* monotonic: The rows from before this time were read. 0: not known yet */
+	int64_t emptied_ns;                 /* wall clock: No row from before this time is waiting. */
 	struct outbox_status status;        /* a copy for the main thread */
 	char client[32];                    /* under which the store keeps its receipt */
 	char path[];
@@ -42,7 +44,9 @@ struct outboxes {
 	struct dtss_wire *wire;
 	const struct dtss_wire_ops *way; /* how it dials while the store is served */
 	struct dtss_wire_ops ops;
-	pthread_mutex_t lock; /* The main thread holds it to read list and status; the outbox thread, to change them. */
+	pthread_mutex_t
+		lock;     /* The main thread holds it to read these and status; the outbox thread, to change them. */
+	uint64_t read_ns; /* the earliest one among the readable outboxes */
 	struct outbox *list;
 	struct outbox_batch batch;
 	struct outbox_ledger ledger;
@@ -270,6 +274,17 @@ static int delivery_may_submit(void *ctx, const char *queue, const char *key)
 	return d->table->has_skipped_task;
 }
 
+/* A write-back table has no column for the time, so its rows count as written as early as they can have been. */
+static int64_t row_written_ns(const struct outbox *box, const struct outbox_row_name *name)
+{
+	const double written_ns = (name->created - OUTBOX_JULIAN_1970) * 86400e9;
+	const int64_t now_ns = dtss_now().wall_ns;
+
+	if (written_ns < 1)
+		return box->emptied_ns;
+	return written_ns < (double)now_ns ? (int64_t)written_ns : now_ns;
+}
+
 /* A message that fails ends the batch. It is rejected when it is the first of the next one. */
 static int send_batch(struct outboxes *o, struct outbox *box)
 {
@@ -284,6 +299,7 @@ static int send_batch(struct outboxes *o, struct outbox *box)
 
 	for (sent = 0; sent < batch->count; sent++) {
 		d.row = batch->names[sent].id;
+		batch->rows[sent].task.message.send.written_ns = row_written_ns(box, &batch->names[sent]);
 		rc = outbox_deliver(&courier, &batch->rows[sent].task.message, batch->names[sent].ref,
 				    &recipients[sent], &batch->problem);
 		if (rc != 0)
@@ -318,8 +334,17 @@ static void log_held(struct outbox *box)
 	box->logged_held = box->table.held.count;
 }
 
+/* A look that has begun at this time has reached the end of the table. A resumed pass has passed over all messages. */
+static void note_end(struct outbox *box, struct dtss_time begun)
+{
+	if (!box->table.blocked.is_everyone)
+		box->read_ns = begun.mono_ns;
+	if (box->table.stall.skipped == 0 && !outbox_blocked_any(&box->table.blocked))
+		box->emptied_ns = begun.wall_ns;
+}
+
 /* Processes one batch of an open file. Returns 1 if more rows may be ready. */
-static int advance(struct outboxes *o, struct outbox *box)
+static int advance(struct outboxes *o, struct outbox *box, struct dtss_time begun)
 {
 	struct outbox_table *table = &box->table;
 	int rc = outbox_table_read(table, &o->batch);
@@ -335,6 +360,7 @@ static int advance(struct outboxes *o, struct outbox *box)
 	outbox_file_recovered(&table->file);
 	if (!o->batch.last)
 		return 1;
+	note_end(box, begun);
 	if (table->account.number == 0) /* A sweep has changed the account, and the next read loads it. */
 		return 1;
 	if (table->account.decision != OUTBOX_UNDECIDED)
@@ -370,11 +396,14 @@ static void publish(struct outboxes *o, struct outbox *box)
 /* Returns 1 if more rows may be ready. */
 static int look(struct outboxes *o, struct outbox *box)
 {
+	const struct dtss_time begun = dtss_now();
 	int more;
 
-	if (!outbox_file_changed(&box->table.file) && !outbox_stall_due(&box->table.stall))
+	if (!outbox_file_changed(&box->table.file) && !outbox_stall_due(&box->table.stall)) {
+		note_end(box, begun);
 		return 0;
-	more = outbox_file_open(&box->table.file) == 0 && advance(o, box);
+	}
+	more = outbox_file_open(&box->table.file) == 0 && advance(o, box, begun);
 	outbox_batch_clear(&o->batch);
 	outbox_file_close(&box->table.file);
 	publish(o, box);
@@ -401,6 +430,7 @@ static void remember(struct outboxes *o, const char *path)
 	strcpy(box->path, path);
 	box->table.file.path = box->path;
 	box->table.ledger = &o->ledger;
+	box->emptied_ns = 1;
 	snprintf(box->client, sizeof box->client, "outbox-%016llx",
 		 (unsigned long long)text_hash(TEXT_HASH, path, strlen(path)));
 	box->next = o->list;
@@ -462,6 +492,7 @@ static void reload_accounts(struct outboxes *o)
 /* Each file has one batch taken, so that a long backlog holds up no other. Returns 1 when more may wait. */
 static int look_at_all(struct outboxes *o)
 {
+	uint64_t read_ns = dtss_now().mono_ns; /* A file that is registered later has no earlier rows. */
 	int more = 0;
 
 	read_list(o);
@@ -469,6 +500,12 @@ static int look_at_all(struct outboxes *o)
 		reload_accounts(o);
 	for (struct outbox *box = o->list; box && !atomic_load(&o->stop); box = box->next)
 		more |= look(o, box);
+	for (const struct outbox *box = o->list; box; box = box->next)
+		if (box->read_ns < read_ns && !box->table.file.error[0])
+			read_ns = box->read_ns;
+	pthread_mutex_lock(&o->lock);
+	o->read_ns = read_ns;
+	pthread_mutex_unlock(&o->lock);
 	return more;
 }
 
@@ -654,6 +691,18 @@ int outboxes_list(const struct outboxes *o, struct outbox_list *ret_list, struct
 int outboxes_outcome(const struct outboxes *o, const char *ref, struct outbox_outcome *ret_outcome, struct problem *p)
 {
 	return outbox_ledger_outcome(o->ledger.path, ref, ret_outcome, p);
+}
+
+uint64_t outboxes_read_ns(struct outboxes *o)
+{
+	uint64_t read_ns;
+
+	if (!o || !o->begun)
+		return DTSS_NEVER;
+	pthread_mutex_lock(&o->lock);
+	read_ns = o->read_ns;
+	pthread_mutex_unlock(&o->lock);
+	return read_ns;
 }
 
 void outboxes_stop(struct outboxes *o)

@@ -39,6 +39,8 @@ int outboxes_list(const struct outboxes *o, struct outbox_list *ret_list, struct
 void outboxes_status(struct outboxes *o, const char *path, struct outbox_status *ret_status);
 /* Looks up a row of a read-only outbox by its ref in hexadecimal. */
 int outboxes_outcome(const struct outboxes *o, const char *ref, struct outbox_outcome *ret_outcome, struct problem *p);
+/* Returns the time for dtss_node_outboxes_read(). It leaves out an outbox that is reported as unreadable. NULL is fine. */
+uint64_t outboxes_read_ns(struct outboxes *o);
 void outboxes_stop(struct outboxes *o);  /* before links are closed; NULL is fine, as for close */
 void outboxes_close(struct outboxes *o); /* after that */
 

@@ -31,7 +31,8 @@ struct sql_outbox {
 	clockid_t clock;      /* of the timed waits for changed */
 	pthread_mutex_t lock; /* for the members below */
 	pthread_cond_t changed;
-	uint64_t epoch; /* 0: this scheduler does not lead */
+	uint64_t epoch;   /* 0: this scheduler does not lead */
+	uint64_t read_ns; /* from sql_reader_read_ns() */
 	int stop, has_stopped;
 	const struct dtss_request *request; /* for the main thread to take */
 	uint64_t request_epoch;             /* in which its rows were read */
@@ -104,6 +105,7 @@ static void *run(void *ctx)
 		pause_ms = sql_reader_work(o->reader, epoch);
 		until = time_after(o->clock, epoch ? pause_ms : STANDBY_MS);
 		pthread_mutex_lock(&o->lock);
+		o->read_ns = sql_reader_read_ns(o->reader);
 		for (size_t i = 0; i < LOOKUPS_MAX; i++)
 			if (o->lookups[i].is_wanted)
 				look_up(o, &o->lookups[i]);
@@ -196,6 +198,18 @@ void sql_outbox_find(struct sql_outbox *o, struct sql_lookup *row)
 		*unused = (struct lookup){ *row, 1, 0 };
 	}
 	pthread_mutex_unlock(&o->lock);
+}
+
+uint64_t sql_outbox_read_ns(struct sql_outbox *o)
+{
+	uint64_t read_ns;
+
+	if (!o)
+		return DTSS_NEVER;
+	pthread_mutex_lock(&o->lock);
+	read_ns = o->read_ns;
+	pthread_mutex_unlock(&o->lock);
+	return read_ns;
 }
 
 int sql_outbox_fd(const struct sql_outbox *o)

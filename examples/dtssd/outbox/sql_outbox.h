@@ -17,6 +17,8 @@ int sql_outbox_open(struct sql_outbox **ret_outbox, const char *conninfo, const 
 void sql_outbox_close(struct sql_outbox *outbox);
 /* A descriptor that is readable when a step is needed, or -1. */
 int sql_outbox_fd(const struct sql_outbox *outbox);
+/* Returns the time for dtss_node_outboxes_read(). */
+uint64_t sql_outbox_read_ns(struct sql_outbox *outbox);
 /* Call this in every round, before the node's step. The token of its requests is a struct ask without an exchange. */
 void sql_outbox_step(struct sql_outbox *outbox, struct server *s);
 void sql_outbox_answered(struct sql_outbox *outbox, const struct server *s, const struct dtss_answer *answer);

@@ -33,6 +33,7 @@ struct sql_reader {
 	struct sql_table table;
 	struct sql_position position;
 	uint64_t submits; /* makes each key unique in its epoch */
+	uint64_t read_ns; /* see sql_reader_read_ns() */
 	uint64_t prune_ns;
 	uint64_t quiet_until_ns; /* No rejection is logged before this time. */
 	int failed;              /* The last failure was logged. */
@@ -175,7 +176,9 @@ static int read_page(struct sql_reader *r)
 	return 0;
 }
 
-static int parse_row(struct outbox_task *task, const struct sql_row *row, struct dtss_task_spec *ret_spec)
+/* asked_ns is the wall clock time before the row was read. */
+static int parse_row(struct outbox_task *task, const struct sql_row *row, int64_t asked_ns,
+		     struct dtss_task_spec *ret_spec)
 {
 	const struct outbox_rejection rejection = { row->task, row->task_len, row->payload, row->payload_len,
 						    row->verdict };
@@ -189,6 +192,7 @@ static int parse_row(struct outbox_task *task, const struct sql_row *row, struct
 	if (outbox_task_is_message(task)) {
 		task->message.send.value = row->payload;
 		task->message.send.value_len = row->payload_len;
+		task->message.send.written_ns = asked_ns - (int64_t)(row->age_ms * NS_PER_MS);
 		return 0;
 	}
 	ret_spec->queue = ret_spec->queue ? ret_spec->queue : "default";
@@ -198,12 +202,12 @@ static int parse_row(struct outbox_task *task, const struct sql_row *row, struct
 	return 0;
 }
 
-static int parse_page(struct sql_reader *r)
+static int parse_page(struct sql_reader *r, int64_t asked_ns)
 {
 	r->spec_count = 0;
 	for (size_t i = 0; i < r->page.count; i++) {
 		const struct sql_row *row = &r->page.rows[i];
-		int rc = parse_row(&r->tasks[i], row, &r->specs[r->spec_count]);
+		int rc = parse_row(&r->tasks[i], row, asked_ns, &r->specs[r->spec_count]);
 
 		if (rc == DTSS_E_NOMEM)
 			return rc;
@@ -362,14 +366,32 @@ static int send_page(struct sql_reader *r)
 	return rc != 0 || !r->blocked_rows.failed ? rc : DTSS_E_NOMEM;
 }
 
+/* Unless a limit has cut the page short, no row is left that is older than its oldest one. A busy table is never empty. */
+static void note_progress(struct sql_reader *r, uint64_t asked_ns)
+{
+	uint64_t oldest_ns = 0;
+	size_t bytes = 0;
+
+	for (const struct sql_row *row = r->page.rows; row < r->page.rows + r->page.count; row++) {
+		const uint64_t age_ns = (row->age_ms + 1) * NS_PER_MS;
+
+		bytes += row->task_len + row->payload_len;
+		oldest_ns = age_ns > oldest_ns ? age_ns : oldest_ns;
+	}
+	if (r->page.count < SQL_PAGE_ROWS && bytes < SQL_PAGE_BYTES && r->read_ns + oldest_ns < asked_ns)
+		r->read_ns = asked_ns - oldest_ns;
+}
+
 /* Returns 1 if it found rows, 0 if not, or an error. */
 static int take_page(struct sql_reader *r)
 {
+	const struct dtss_time begun = dtss_now();
 	int rc = read_page(r), condemned, rejected;
 
 	if (rc != 0)
 		return rc;
-	rc = parse_page(r);
+	note_progress(r, begun.mono_ns);
+	rc = parse_page(r, begun.wall_ns);
 	if (rc == 0)
 		rc = submit_page(r);
 	if (rc == 0)
@@ -468,6 +490,11 @@ int sql_reader_find(struct sql_reader *r, struct sql_lookup *row)
 	return rc;
 }
 
+uint64_t sql_reader_read_ns(const struct sql_reader *r)
+{
+	return r->read_ns;
+}
+
 #else /* Without libpq there is no PostgreSQL store, and so no reader. */
 
 struct sql_reader *sql_reader_open(const char *conninfo, const char *schema, const struct sql_leader *leader)
@@ -495,6 +522,12 @@ int sql_reader_find(struct sql_reader *r, struct sql_lookup *row)
 	(void)r;
 	(void)row;
 	return DTSS_E_AGAIN;
+}
+
+uint64_t sql_reader_read_ns(const struct sql_reader *r)
+{
+	(void)r;
+	return DTSS_NEVER;
 }
 
 #endif

@@ -11,6 +11,8 @@ struct sql_reader *sql_reader_open(const char *conninfo, const char *schema, con
 void sql_reader_close(struct sql_reader *reader);
 /* Processes one page of rows, and returns the milliseconds until the next call. With epoch 0 it only disconnects. */
 unsigned sql_reader_work(struct sql_reader *reader, uint64_t epoch);
+/* Returns a monotonic time. Each row that was committed before it is processed, or waits for a limit. 0: not known yet */
+uint64_t sql_reader_read_ns(const struct sql_reader *reader);
 /* Like sql_table_find(), but it fails if the reader is not connected. */
 int sql_reader_find(struct sql_reader *reader, struct sql_lookup *row);
 

@@ -7,8 +7,9 @@
 
 /* The outbox table of a PostgreSQL store, through the functions in lib/store/postgres/outbox_schema.c. */
 
-#define SQL_PAGE_ROWS 1000  /* the limit of outbox_read() */
-#define SQL_PRUNE_ROWS 2000 /* the limit of outbox_prune() */
+#define SQL_PAGE_ROWS 1000       /* the limit of outbox_read() */
+#define SQL_PAGE_BYTES (4 << 20) /* It stops after the row that reaches this size. */
+#define SQL_PRUNE_ROWS 2000      /* the limit of outbox_prune() */
 
 /* The scheduler, as the reader's thread sees it. */
 struct sql_leader {

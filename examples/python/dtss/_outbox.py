@@ -20,6 +20,7 @@ from ._interrupt import time_left
 from ._native import PATIENCE_S
 from ._postgres import Row, SqlOutbox, Uncommitted, driver_of, is_postgres
 from ._safe_points import abandonable
+from ._send_rights import SendRights
 from ._spec import pairs_of
 from ._system import short_path
 
@@ -89,6 +90,7 @@ class Outboxes:
     def __init__(self, store: Optional[str], token: Optional[str], queue: str, schema: str, files: Files) -> None:
         self.store, self.token, self.queue, self.files = store or "", token, queue, files
         self.sql = SqlOutbox(schema, self._identity, self.find)
+        self.send_rights = SendRights(self._get_as)
         self._tables: Dict[str, _Table] = {}
         self._identify_at = 0.0
         self._cells: Dict[bytes, Tuple[float, int, List[int]]] = {}  # by queue: expiry, this cell, the queue's cells
@@ -312,6 +314,10 @@ class Outboxes:
             raise BadTransaction(f"{self.store} did not identify its store (HTTP {response.status})")
         return identity
 
+    def _get_as(self, path: str, token: Optional[str]) -> Dict[str, Any]:
+        headers = {"Authorization": f"Bearer {token}"} if token else {}
+        return dict(json.loads(self._exchange("GET", "/api/v2" + path, None, IDENTIFY_S, headers)[1]))
+
     def _request(self, method: str, path: str, body: Optional[bytes] = None,
                  timeout: float = PATIENCE_S) -> Dict[str, Any]:
         return dict(json.loads(self._exchange(method, "/api/v2" + path, body, timeout, {})[1]))
@@ -321,7 +327,7 @@ class Outboxes:
         """Try each address until one responds that is not a standby. Raise OSError if there is none."""
         token = os.environ.get("DTSS_TOKEN", "").strip() if self.token is None else self.token
         if token:
-            headers = {**headers, "Authorization": f"Bearer {token}"}
+            headers = {"Authorization": f"Bearer {token}", **headers}
         addresses = hosts(self.store) if is_remote(self.store) else [self.store]
         failure: Exception = ConnectionError("no scheduler in the list is the leader")
         for address in addresses:

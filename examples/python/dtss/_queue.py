@@ -225,6 +225,8 @@ class Queue:
         with self._submit_deadline():
             if not (is_postgres(tx) and is_remote(self.path)):  # A PostgreSQL store needs no running scheduler.
                 self._hub_to_submit("the message was not sent")
+            if self._outboxes.store:
+                send.check_rights(self._outboxes.send_rights)
             self._outboxes.insert_message(tx, send.row(tx), send.value)
 
     def _runs_inline(self) -> bool:

@@ -17,6 +17,7 @@ from ._requests import Request
 
 if TYPE_CHECKING:
     from . import Job, Queue
+    from ._send_rights import SendRights
 
 ROW_REF = "row-"
 
@@ -71,6 +72,14 @@ class Send:
             with suppress(Uncommitted):
                 return {"task": job.id}
         return {"ref": job.ref[len(ROW_REF):]}
+
+    def check_rights(self, rights: SendRights) -> None:
+        """Refuse a row that would reach another job than a direct send, or none. A ref names a job of the outbox."""
+        job, address = self.job, self.job._address
+        if isinstance(address, ByKey):
+            rights.check_key(job.queue, address.key)
+        elif not job.ref.startswith(ROW_REF):
+            rights.check_id(job.queue, job.id)
 
     def row(self, tx: Any) -> str:
         """Return the message as a row of an outbox has it, without its value."""

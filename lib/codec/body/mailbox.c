@@ -17,7 +17,8 @@
 	X(TEXT, task_key, WIRE_TEXT_MAX)                                                                               \
 	X(TEXT, queue, WIRE_TEXT_MAX)                                                                                  \
 	X(TEXT, name, WIRE_TEXT_MAX)                                                                                   \
-	X(TEXT, key, WIRE_TEXT_MAX)
+	X(TEXT, key, WIRE_TEXT_MAX)                                                                                    \
+	X(I64, written_ns, 0)
 
 #define MAILBOX_FIELDS_PENDING(X)                                                                                      \
 	X(NAME, step, DTSS_NAME_LEN_MAX)                                                                               \

@@ -83,10 +83,27 @@ static int send_check_recipient(struct dtss_sched *s, const struct task *t, cons
 	return 0;
 }
 
+/* A message from an outbox counts from the time of its row, but cannot be older than its recipient. */
+static int64_t send_time_ns(struct dtss_time now, const struct task *t, const struct dtss_send *send)
+{
+	if (!send->written_ns || send->written_ns > now.wall_ns)
+		return now.wall_ns;
+	return send->written_ns > t->created_ns ? send->written_ns : t->created_ns;
+}
+
+static int send_is_in_time(const struct dtss_sched *s, struct dtss_time now, const struct mail_wait *wait,
+			   const struct dtss_send *send)
+{
+	if (suspend_left_ns(s, now, wait) > 0)
+		return 1;
+	return send->written_ns &&
+	       send->written_ns < (int64_t)((uint64_t)wait->since_ns + wait->timeout_ms * NS_PER_MS);
+}
+
 int mail_send(struct dtss_sched *s, struct dtss_time now, const struct dtss_send *send)
 {
 	struct task *t = task_find(s, send->task.v);
-	struct mail_message message = { 0, now.wall_ns, send->name, send->value, send->value_len };
+	struct mail_message message = { 0, 0, send->name, send->value, send->value_len };
 	struct mailbox_change change = { .message = &message };
 	uint8_t digest[MAIL_DIGEST_LEN];
 	struct mailbox box;
@@ -108,6 +125,7 @@ int mail_send(struct dtss_sched *s, struct dtss_time now, const struct dtss_send
 	if (error)
 		return error;
 	message.number = ++box.last_number;
+	message.sent_ns = send_time_ns(now, t, send);
 	if (send->key) {
 		mail_key_digest(send->key, digest);
 		change.key_digest = digest;
@@ -115,7 +133,7 @@ int mail_send(struct dtss_sched *s, struct dtss_time now, const struct dtss_send
 	}
 	for (struct mail_wait *wait = box.waits; wait < box.waits + box.wait_count; wait++)
 		if (wait->message_name && strcmp(wait->message_name, send->name) == 0 &&
-		    suspend_left_ns(s, now, wait) > 0)
+		    send_is_in_time(s, now, wait, send))
 			wait->satisfied = message.number;
 	error = mailbox_store(s, &now, &box, &change);
 	if (!error)

@@ -218,6 +218,16 @@ int mail_wait(struct dtss_sched *s, struct dtss_time now, const struct dtss_wait
 	return error;
 }
 
+int64_t mail_wait_deadline_ns(const struct dtss_sched *s, const struct dtss_wait *wait)
+{
+	const struct mail_wait *stored;
+	struct mailbox box;
+
+	mailbox_read(s, mail_first(s, wait->task), &box);
+	stored = mailbox_find_wait(&box, wait->step);
+	return stored ? (int64_t)((uint64_t)stored->since_ns + stored->timeout_ms * NS_PER_MS) : 0;
+}
+
 int mail_recorded(struct dtss_sched *s, dtss_task_id id, uint64_t fence, const struct dtss_step_record *record)
 {
 	struct mailbox_change change = { 0 };

@@ -88,6 +88,12 @@ struct node_trace {
 	struct dtss_time now;            /* of the last call */
 };
 
+/* From dtss_node_outboxes_read(). */
+struct node_outboxes {
+	uint64_t read_ns;
+	uint64_t patient_until_ns; /* From this time on, no request waits for them. 0: there are none. */
+};
+
 enum node_wants { NODE_WANTS_EVENTS = 1, NODE_WANTS_COMPLETIONS = 2 };
 
 struct dtss_node {
@@ -109,6 +115,7 @@ struct dtss_node {
 	struct node_actors actors;
 	struct node_pause pause;
 	struct node_terms terms;
+	struct node_outboxes outboxes;
 	const uint64_t *watched_files; /* a hash of the file triggers, for agents */
 
 	const struct node_hooks *hooks;
@@ -171,12 +178,13 @@ struct dtss_node {
 	uint64_t commit_seq;
 	uint64_t stored;
 
-	struct node_queue held;      /* by seq */
-	struct node_queue asked;     /* by serial */
-	struct node_queue later;     /* lists that look further, one with each step */
-	struct node_queue parked;    /* submissions that wait, in order, while a bounded store is pruned */
-	struct node_queue recalling; /* requests and responses that wait for prefetched tasks; see recall.h */
-	struct node_queue parts;     /* of other requests, answered */
+	struct node_queue held;        /* by seq */
+	struct node_queue asked;       /* by serial */
+	struct node_queue later;       /* lists that look further, one with each step */
+	struct node_queue parked;      /* submissions that wait, in order, while a bounded store is pruned */
+	struct node_queue recalling;   /* requests and responses that wait for prefetched tasks; see recall.h */
+	struct node_queue catching_up; /* requests that wait for the outboxes; see catch_up.h */
+	struct node_queue parts;       /* of other requests, answered */
 	struct node_queue ready;
 	struct node_queue waited;   /* answers that a call in progress waits for */
 	struct node_request *given; /* its answer was handed out by the last call */

@@ -149,6 +149,7 @@ void node_once_refused(struct dtss_node *n, const struct node_request *r, int er
 	once_refuse_duplicates(&n->later, r, error);
 	once_refuse_duplicates(&n->parked, r, error);
 	once_refuse_duplicates(&n->recalling, r, error);
+	once_refuse_duplicates(&n->catching_up, r, error);
 	if (r->resume != NULL) /* This queue holds all unsent responses, too many to search for every full queue. */
 		once_refuse_duplicates(&n->held, r, error);
 }

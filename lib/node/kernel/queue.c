@@ -63,8 +63,8 @@ void node_queue_drop(struct dtss_node *n, struct node_queue *queue)
 
 void node_drop_requests(struct dtss_node *n)
 {
-	struct node_queue *const queues[] = { &n->held,      &n->asked, &n->later, &n->parked,
-					      &n->recalling, &n->parts, &n->ready, &n->waited };
+	struct node_queue *const queues[] = { &n->held,        &n->asked, &n->later, &n->parked, &n->recalling,
+					      &n->catching_up, &n->parts, &n->ready, &n->waited };
 
 	for (size_t i = 0; i < sizeof queues / sizeof(struct node_queue *); i++)
 		node_queue_drop(n, queues[i]);

@@ -130,6 +130,7 @@ union request_op {
 		int shows_values;       /* 1: it may read the task's payload, and so its messages. */
 	} mail;
 	struct node_wait_jobs *wait;
+	const struct dtss_wait *receive; /* a copy of a wait for a message, while the outboxes catch up */
 	struct node_many *many;
 	struct node_queues *queues;
 	struct node_fire *fire; /* NULL unless it fires a schedule for a past time */
@@ -147,6 +148,7 @@ union request_op {
 #define OP_EVENTS(r) OP_STATE(r, events, OP_TYPE(EVENTS))
 #define OP_LOG(r) OP_STATE(r, log, OP_TYPE(LOG_APPEND) | OP_TYPE(LOG_READ))
 #define OP_RELAY(r) OP_STATE(r, relay, OP_TYPE(RELAY))
+#define OP_RECEIVE(r) OP_STATE(r, receive, OP_TYPE(WAIT))
 #define OP_MAIL(r) OP_STATE(r, mail, OP_TYPE(SEND) | OP_TYPE(MAILBOX))
 #define OP_WAIT(r) OP_STATE(r, wait, OP_TYPE(WAIT))
 #define OP_MANY(r) OP_STATE(r, many, OP_TYPE(MANY))
@@ -226,6 +228,10 @@ struct node_request {
 		uint8_t reads;                /* 1: It is a part that changes nothing. */
 		uint8_t routable;             /* 1: It comes from a client or another cell. */
 	} cell;
+	struct { /* The wait for the outboxes, in monotonic time: catch_up.h */
+		uint64_t needed_ns;
+		uint64_t until_ns;
+	} catch_up;
 	struct node_array *array;         /* The search for unsuccessful indices: ops/deps/array.c */
 	struct node_followers *followers; /* The admission of a retry's followers: ops/deps/followers.c */
 };

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include "node/kernel/catch_up.h"
 #include "node/kernel/node.h"
 #include "node/kernel/recall.h"
 
@@ -99,6 +100,8 @@ int node_round(struct dtss_node *n, struct dtss_time now)
 	more |= node_messages(n, now);
 	if (n->recalling.head != NULL)
 		more |= node_recall_round(n, now);
+	if (n->catching_up.head != NULL)
+		more |= node_catch_up_round(n, now);
 	node_grace_round(n, now);
 	node_pause_round(n, now);
 	more |= node_tick(n, now);

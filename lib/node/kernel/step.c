@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "core/driver.h"
+#include "node/kernel/catch_up.h"
 #include "node/kernel/node.h"
 #include "node/kernel/recall.h"
 
@@ -86,6 +87,8 @@ uint64_t node_due_ns(const struct dtss_node *node)
 	next = node_earlier(next, node_earlier(node_cluster_next_ns(node), node->hooks->due_ns(node)));
 	if (node->recalling.head != NULL)
 		next = node_earlier(next, node_recall_next_ns(node));
+	if (node->catching_up.head != NULL)
+		next = node_earlier(next, node_catch_up_next_ns(node));
 	if (node->client != NULL)
 		next = node_earlier(next, node->client->due_ns(node));
 	if (node->sched != NULL && !node->quiet && !node->leaving)

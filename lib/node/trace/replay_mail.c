@@ -43,6 +43,7 @@ int replay_send(struct dtss_replay *r, struct wire_in *in)
 	struct dtss_send send = { .size = sizeof send };
 
 	send.task.v = wire_get64(in);
+	send.written_ns = (int64_t)wire_get64(in);
 	send.name = wire_get_string(in, DTSS_MESSAGE_NAME_LEN_MAX);
 	send.key = wire_get_optional(in, DTSS_NAME_LEN_MAX);
 	send.value_len = wire_get_count(in, DTSS_MESSAGE_VALUE_LEN_MAX, 1);

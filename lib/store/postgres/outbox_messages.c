@@ -99,9 +99,24 @@ const char *const pg_outbox_messages[] = {
 	"  SELECT @.send(jsonb_build_object('ref', recipient), name, value, key)\n"
 	"$fn$",
 
+	/* PostgreSQL prefers this one for a literal or a parameter without a type. */
+	"CREATE OR REPLACE FUNCTION @.send(recipient text, name text, value jsonb DEFAULT 'null', key text DEFAULT NULL)\n"
+	"RETURNS uuid LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $fn$\n"
+	"BEGIN\n"
+	"  IF recipient ~ '^[0-9]{1,16}$' THEN\n"
+	"    RETURN @.send(recipient::bigint, name, value, key);\n"
+	"  ELSIF recipient ~* '^[0-9a-f]{4}(-?[0-9a-f]{4}){7}$' THEN\n"
+	"    RETURN @.send(recipient::uuid, name, value, key);\n"
+	"  ELSIF recipient ~ '^[[:space:]]*[{]' THEN\n"
+	"    RETURN @.send(recipient::jsonb, name, value, key);\n"
+	"  END IF;\n"
+	"  RAISE invalid_parameter_value USING\n"
+	"    MESSAGE = 'recipient: expected an ID, a ref, or an object such as {\"task_key\": \"order-17\"}';\n"
+	"END $fn$",
+
 	/* send() runs with the rights of its caller, who needs the right to execute submit(). */
 	"GRANT EXECUTE ON FUNCTION @.send(jsonb, text, jsonb, text), @.send(bigint, text, jsonb, text),\n"
-	"  @.send(uuid, text, jsonb, text) TO PUBLIC;\n"
+	"  @.send(uuid, text, jsonb, text), @.send(text, text, jsonb, text) TO PUBLIC;\n"
 	"REVOKE ALL ON FUNCTION @.outbox_check_message, @.outbox_check_recipient, @.outbox_recipient,\n"
 	"  @.outbox_mark_sent FROM PUBLIC",
 	NULL

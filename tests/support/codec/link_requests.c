@@ -103,7 +103,7 @@ static const struct dtss_worker_description description = {
 
 static const dtss_task_id awaited[] = { { 51 }, { 52 } };
 static const struct dtss_wait job_wait = { sizeof job_wait, { 42 }, 91, "#receive/go#1", "go", 3, awaited, 2, 1, 9000 };
-static const struct dtss_send message = { sizeof message, { 42 }, "order-7", "night", "go", "true", 4, "click-1" };
+static const struct dtss_send message = { sizeof message, { 42 }, "order-7", "night", "go", "true", 4, "click-1", 9 };
 
 static struct dtss_task_spec specs[2];
 static const struct dtss_request requests[LINK_TYPES_END] = {

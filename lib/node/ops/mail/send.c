@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdio.h>
+#include <dtss/token.h>
 #include "codec/body/body.h"
+#include "node/kernel/catch_up.h"
 #include "node/kernel/cluster/gate.h"
 #include "node/ops/mail/mail.h"
 #include "node/ops/ops.h"
@@ -106,31 +108,66 @@ static int send_reach_index(struct dtss_node *n, struct dtss_time now, struct no
 	       node_array_reach(n, now, r, r->task);
 }
 
-/* Sets r->task. Returns 1 if it has answered r. */
-static int send_resolve(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct dtss_send *send)
+/* Only the owner of the outboxes finds their tasks by a key. */
+static const char *send_expected_key(const struct node_request *r)
 {
-	int rc;
+	if (r->principal == NULL || strcmp(r->principal->name, DTSS_TOKEN_OUTBOX) == 0)
+		return "the key of one of your tasks in that queue";
+	return "the key of one of your tasks in that queue; a task from a transaction belongs to " DTSS_TOKEN_OUTBOX
+	       ", so send with that token, or to its ref in a transaction";
+}
 
-	r->task = send->task;
-	if (send->task_key == NULL)
-		return send_reach_index(n, now, r);
-	rc = node_mail_find_key(n, r, send, &r->task);
+static void send_to_key(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			const struct dtss_store_done *done)
+{
+	const int rc = node_mail_find_key(n, r, OP_MAIL(r).send, &r->task);
+
+	(void)done;
 	if (rc == DTSS_E_CONFLICT)
 		node_answer_error(n, r, rc, "task_key",
 				  "the key of one task, but several unique tasks have it; send to an ID");
 	else if (rc < 0)
-		node_answer_error(n, r, rc, "task_key", "the key of one of your tasks in that queue");
-	return rc < 0;
+		node_answer_error(n, r, rc, "task_key", send_expected_key(r));
+	else
+		node_mail_find(n, now, r, DTSS_RIGHT_CONTROL, send_apply);
 }
 
-/* The request may have to wait for the store. */
+/* Returns 1 if the recipient may be a committed row of an outbox. An outbox cannot wait for itself. */
+static int send_may_be_early(const struct dtss_node *n, struct dtss_time now, const struct node_request *r)
+{
+	dtss_task_id id;
+	int rc;
+
+	if (OP_MAIL(r).send->written_ns != 0 || !node_outboxes_lag(n, now, now.mono_ns))
+		return 0;
+	rc = node_mail_find_key(n, r, OP_MAIL(r).send, &id);
+	return rc == DTSS_E_NOT_FOUND || (rc == 0 && !retry_unfinished(n->sched, retry_newest(n->sched, id)));
+}
+
+static void send_resolve(struct dtss_node *n, struct dtss_time now, struct node_request *r)
+{
+	if (OP_MAIL(r).send->task_key == NULL) {
+		if (!send_reach_index(n, now, r))
+			node_mail_find(n, now, r, DTSS_RIGHT_CONTROL, send_apply);
+	} else if (send_may_be_early(n, now, r)) {
+		node_catch_up_then(n, now, r, now.mono_ns, send_to_key);
+	} else {
+		send_to_key(n, now, r, NULL);
+	}
+}
+
+/* The request may have to wait for the store or the outboxes. */
 static struct dtss_send *send_keep(struct keep *k, const struct dtss_send *send)
 {
 	struct dtss_send *copy = keep_take(k, sizeof *copy);
 
 	if (copy == NULL)
 		return NULL;
-	*copy = (struct dtss_send){ .size = sizeof *copy, .value_len = send->value_len };
+	*copy = (struct dtss_send){ .size = sizeof *copy,
+				    .value_len = send->value_len,
+				    .written_ns = send->written_ns };
+	copy->task_key = keep_string(k, send->task_key);
+	copy->queue = keep_string(k, send->queue);
 	copy->name = keep_string(k, send->name);
 	copy->key = keep_string(k, send->key);
 	copy->value = send->value_len > 0 ? keep_bytes(k, send->value, send->value_len) : NULL;
@@ -156,9 +193,10 @@ void node_op_send(struct dtss_node *n, struct dtss_time now, struct node_request
 		node_answer_engine(n, r, rc, 0);
 		return;
 	}
+	r->task = send.task;
 	OP_MAIL(r).send = send_keep(&r->keep, &send);
 	if (r->keep.failed)
 		node_answer(n, r, DTSS_E_NOMEM, 0);
-	else if (!send_resolve(n, now, r, &send))
-		node_mail_find(n, now, r, DTSS_RIGHT_CONTROL, send_apply);
+	else
+		send_resolve(n, now, r);
 }

@@ -1,11 +1,45 @@
 /* SPDX-License-Identifier: MIT */
 #include "codec/body/body.h"
+#include "node/kernel/catch_up.h"
 #include "node/kernel/cluster/gate.h"
 #include "node/ops/mail/child.h"
 #include "node/ops/mail/mail.h"
 #include "node/ops/ops.h"
 
 /* WAIT, and the end of a wait when its record has been stored. */
+
+static void wait_decide_again(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			      const struct dtss_store_done *done)
+{
+	(void)done;
+	node_wait_decide(n, now, r, OP_RECEIVE(r), &(struct mail_jobs_state){ 0 });
+}
+
+/* A wait for a message has expired, but an outbox may have a message from before its deadline. Returns 1 if it has taken r. */
+static int wait_await_outboxes(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			       const struct dtss_wait *wait, int64_t deadline_ns)
+{
+	const uint64_t overdue_ns = now.wall_ns > deadline_ns ? (uint64_t)now.wall_ns - (uint64_t)deadline_ns : 0;
+	const uint64_t needed_ns = now.mono_ns > overdue_ns ? now.mono_ns - overdue_ns : 0;
+	struct dtss_wait *copy;
+
+	if (!node_outboxes_lag(n, now, needed_ns))
+		return 0;
+	if (OP_RECEIVE(r) != NULL) {
+		node_answer_error(n, r, DTSS_E_BUSY, "outboxes", "to have read them up to the deadline of the wait");
+		return 1;
+	}
+	OP_RECEIVE(r) = copy = keep_bytes(&r->keep, wait, sizeof *wait);
+	if (copy != NULL) {
+		copy->step = keep_string(&r->keep, wait->step);
+		copy->message_name = keep_string(&r->keep, wait->message_name);
+	}
+	if (r->keep.failed)
+		node_answer(n, r, DTSS_E_NOMEM, 0);
+	else
+		node_catch_up_then(n, now, r, needed_ns, wait_decide_again);
+	return 1;
+}
 
 void node_wait_decide(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct dtss_wait *wait,
 		      const struct mail_jobs_state *jobs)
@@ -18,6 +52,9 @@ void node_wait_decide(struct dtss_node *n, struct dtss_time now, struct node_req
 		rc = node_engine_new_steps(n, now, wait->task); /* Older workers cannot resume the job. */
 	if (rc == 0)
 		rc = node_engine_wait(n, now, wait, jobs, result);
+	if (rc == 0 && result->verdict == DTSS_VERDICT_TIMED_OUT && wait->message_name != NULL &&
+	    wait_await_outboxes(n, now, r, wait, mail_wait_deadline_ns(n->sched, wait)))
+		return;
 	if (rc == 0 && result->value != NULL)
 		result->value = result->value_len > 0 ? keep_bytes(&r->keep, result->value, result->value_len) : "";
 	r->answer.u.wait = result;

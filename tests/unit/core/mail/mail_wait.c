@@ -133,6 +133,19 @@ START_TEST(only_a_message_before_the_deadline_wins)
 }
 END_TEST
 
+START_TEST(a_message_from_an_outbox_counts_from_its_row)
+{
+	struct dtss_send row = { .size = sizeof row, .task = job, .name = "go" };
+
+	ck_assert_int_eq(receive("r", "go", 0, SECOND), DTSS_VERDICT_SUSPEND);
+	engine_pass(&e, SECOND);
+	row.written_ns = e.now.wall_ns - _i;
+	engine_pass(&e, SECOND);
+	ck_assert_int_eq(mail_send(e.s, e.now, &row), 0);
+	ck_assert_int_eq(receive("r", "go", 0, SECOND), _i ? DTSS_VERDICT_MESSAGE : DTSS_VERDICT_TIMED_OUT);
+}
+END_TEST
+
 START_TEST(a_poll_keeps_its_verdict)
 {
 	ck_assert_int_eq(receive("r", "go", 0, 0), DTSS_VERDICT_TIMED_OUT);
@@ -317,6 +330,7 @@ Suite *suite_unit_mail_wait(void)
 	tcase_add_loop_test(tcase, a_message_during_a_hold_counts_at_the_release, 0, MAIL_HANDOVERS);
 	tcase_add_test(tcase, a_message_does_not_end_a_backoff);
 	tcase_add_loop_test(tcase, only_a_message_before_the_deadline_wins, 0, 2);
+	tcase_add_loop_test(tcase, a_message_from_an_outbox_counts_from_its_row, 0, 2);
 	tcase_add_test(tcase, a_poll_keeps_its_verdict);
 	tcase_add_loop_test(tcase, a_message_stays_until_it_is_recorded, 0, MAIL_HANDOVERS);
 	tcase_add_test(tcase, a_stored_message_needs_no_commit_for_its_verdict);
