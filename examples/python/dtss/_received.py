@@ -21,6 +21,7 @@ REJECTED = "#rejected/"  # Its error has failed the job.
 DECLINED = "#declined/"  # It has an unknown field, so the job has waited for other code.
 SKIPPED = "#skipped/"  # A retry has taken the next message instead.
 
+PROBLEM_MAX = 200  # characters of the reason for a decline, which leaves room for advice
 SKIP = object()
 
 
@@ -67,7 +68,7 @@ class Received:
             return SKIP
         if needs_other_code:
             way_out = "; to skip it, cancel and retry the job" if is_unused else ""
-            replay.stop_with(error := _Declined(f"{error}{way_out}"))
+            replay.stop_with(error := _Declined(f"{error!s:.{PROBLEM_MAX}}{way_out}"))
         if not is_unused:
             Escape(replay, error, "the job has already acted on this message, so correct the code, and retry")
         elif needs_other_code:

@@ -8,6 +8,7 @@
 	4 /* An explanation only counts the further waits, and likewise the further jobs of a wait. */
 #define VIEW_NAMED_JOBS_MAX 3
 #define VIEW_NAMED_UNREAD_MAX 3
+#define VIEW_ENDING_ROOM 64 /* bytes for what follows the name of an unread message */
 #define VIEW_DRIFT_NS (1000 * NS_PER_MS)
 
 uint64_t mail_first(const struct dtss_sched *s, dtss_task_id id)
@@ -245,24 +246,27 @@ static int view_is_listed(const char *const *names, size_t count, const char *na
 /* A sender may have misspelt the awaited name. A name is left out rather than cut, which could split a character. */
 static void explain_unread(const struct dtss_sched *s, const struct mailbox *box, struct sentence *out)
 {
-	static const char opening[] = "; it has unread messages named ", rest[] = ", ...";
 	const struct inbox *inbox = inbox_find(s, box->first);
 	const char *named[VIEW_NAMED_UNREAD_MAX];
 	size_t count = 0;
 
+	if (inbox->count == 0 || !view_awaits_message(box))
+		return;
+	sentence_add(out, " (unread messages: ");
 	for (size_t i = 0; i < inbox->count; i++) {
-		const char *name = inbox->messages[i].name, *before = count == 0 ? opening : ", ";
+		const char *name = inbox->messages[i].name;
 
 		if (view_is_listed(named, count, name))
 			continue;
-		if (count == VIEW_NAMED_UNREAD_MAX ||
-		    strlen(before) + strlen(name) + strlen("\"\"") + strlen(rest) > out->left) {
-			sentence_add(out, count == 0 ? "; it has unread messages" : rest);
-			return;
+		sentence_add(out, count > 0 ? ", " : "");
+		if (count == VIEW_NAMED_UNREAD_MAX || strlen(name) + VIEW_ENDING_ROOM > out->left) {
+			sentence_add(out, "...");
+			break;
 		}
-		sentence_quoted(out, before, name, "");
+		sentence_quoted(out, "", name, "");
 		named[count++] = name;
 	}
+	sentence_add(out, ")");
 }
 
 uint64_t explain_suspension(const struct dtss_sched *s, struct dtss_time now, const struct task *t,
@@ -271,11 +275,14 @@ uint64_t explain_suspension(const struct dtss_sched *s, struct dtss_time now, co
 	const struct mail_wait *first;
 	struct mailbox box;
 	uint64_t left_ms;
+	size_t wait_count;
 
 	view_read_suspension(s, t, &box);
 	first = view_first_due(s, now, &box);
 	left_ms = first ? suspend_left_ns(s, now, first) / NS_PER_MS : 0;
-	if (explain_waits(s, &box, out) == 0)
+	wait_count = explain_waits(s, &box, out);
+	explain_unread(s, &box, out);
+	if (wait_count == 0)
 		sentence_add(out, "sleeps; it resumes in ");
 	else if (!first)
 		sentence_add(out, ", without a timeout");
@@ -284,7 +291,5 @@ uint64_t explain_suspension(const struct dtss_sched *s, struct dtss_time now, co
 			     first->message_name || first->jobs ? "; the wait times out in " : "; its sleep ends in ");
 	if (first || box.wait_count == 0)
 		sentence_rounded_span(out, left_ms);
-	if (view_awaits_message(&box))
-		explain_unread(s, &box, out);
 	return left_ms;
 }

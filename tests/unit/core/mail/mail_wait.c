@@ -67,11 +67,11 @@ START_TEST(a_message_makes_the_job_ready_without_a_tick)
 	send_text("other", "again");
 	assert_state(DTSS_TASK_DELAYED);
 	ck_assert_str_eq(engine_text(&e, job),
-			 "waits for message \"go\", without a timeout; it has unread messages named \"other\"");
+			 "waits for message \"go\" (unread messages: \"other\"), without a timeout");
 	send_text("b", "");
 	send_text("c", "");
 	send_text("d", "");
-	ck_assert_ptr_nonnull(strstr(engine_text(&e, job), " named \"other\", \"b\", \"c\", ..."));
+	ck_assert_ptr_nonnull(strstr(engine_text(&e, job), ": \"other\", \"b\", \"c\", ...)"));
 	ck_assert_int_eq(send_keyed("go", "yes", NULL), 0);
 	assert_state(DTSS_TASK_READY);
 	hand_over(_i);
