@@ -120,7 +120,15 @@ static void send_answered(struct exchange *x, const struct dtss_answer *answer)
 			"%s has reached the limit of 1 MiB of unread messages; send again when it has received some",
 			recipient);
 	else if (p.code == DTSS_E_NOT_FOUND && is_by_key && x->principal)
-		reply_error(x, p.code, "you have no %s; send to the task of another owner by its ID", recipient);
+		reply_error(
+			x, p.code,
+			"you have no %s; send to the task of another owner by its ID (a task from a transaction belongs to " DTSS_TOKEN_OUTBOX
+			")",
+			recipient);
+	else if (p.code == DTSS_E_NOT_FOUND && x->route->handle != api_task_send && x->principal)
+		reply_error(x, p.code,
+			    "the %s has been removed, or you need the token " DTSS_TOKEN_OUTBOX ", which owns it",
+			    recipient);
 	else
 		reply_refusal(x, answer, recipient);
 }

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any, Dict, Optional
 
 from . import _async_tx, _messages, _options, _requests, _submitter
 from . import _declared as c
-from ._exceptions import Refused
+from ._exceptions import NOT_FOUND, Refused
 from ._journal import Record, pointer_to
 from ._postgres import Lookup, Row, Uncommitted, is_postgres
 from ._replay import outside_steps, replay_of
@@ -57,7 +57,13 @@ class Send:
             send.task = job.id
         submitter = None if is_committed else _submitter.identify(queue, False, step)
         with queue._submit_deadline():
-            return queue._hub_to_submit("the message was not sent").send(send, submitter)
+            hub = queue._hub_to_submit("the message was not sent")
+            try:
+                return hub.send(send, submitter)
+            except Refused as error:
+                if error.code != c.DTSS_E_NOT_FOUND or error._is_down or error._from_cell or send.task_key:
+                    raise
+                raise Refused(error.code, f"job {send.task} was not found: {NOT_FOUND}") from None
 
     def _recipient_in(self, tx: Any) -> Dict[str, Any]:
         """Only the outbox can resolve the ref of a job that the same transaction has submitted."""

@@ -95,7 +95,8 @@ def test_a_timeout_waits_for_an_outbox_that_is_locked():
 
 def test_a_transaction_refuses_a_recipient_of_another_owner():
     need("psycopg")
-    server = Postgresql().server
+    outbox = Postgresql()
+    server = outbox.server
     server.token = server.dtss("token", "create", "root", "--role", "admin").strip()
     tokens = {name: server.dtss("token", "create", name, "--role", "submitter").strip()
               for name in ("ann", "dtss:outbox")}
@@ -115,6 +116,9 @@ def test_a_transaction_refuses_a_recipient_of_another_owner():
     by_ref, direct = attempts(server.token, "flow.options(key='new', tx=db).submit()", "q.job(key='new'), None")
     same(by_ref, "sent")
     has(direct, "a transaction belongs to dtss:outbox")
+    has(attempts(tokens["ann"], f"q.job({shared}), None")[0], "belongs to the token dtss:outbox")
+    ref, = outbox.write((HELD, "{}"))
+    has(server.request("/messages", {"ref": ref, "name": "note"}, token=tokens["ann"]).text, "the token dtss:outbox")
     until(lambda: values(server, shared + 1) == [1], "the last row is processed")
     same((values(server, anns), values(server, shared), refusals(server)), ([], [1, 1], []))
 
