@@ -189,6 +189,7 @@ func (a *Attempt) askWait(ctx context.Context, w waitRequest) (verdict offline.V
 		return verdict, err
 	}
 	verdict.Kind, verdict.MessageNumber = r.u8(), r.u64()
+	r.u64() // over_ns orders concurrent waits, which a job in Go cannot have.
 	if verdict.Value = r.take(uint64(r.u32())); r.bad || verdict.Kind == 0 || verdict.Kind >= verdicts {
 		return verdict, fail(ErrCorrupt.Code, "cannot read the scheduler's response to a wait")
 	}

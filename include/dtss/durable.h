@@ -88,6 +88,8 @@ struct dtss_wait_result {
 	uint64_t message_number; /* MESSAGE: it counts the job's messages from 1 */
 	const void *value;       /* MESSAGE */
 	size_t value_len;
+	/* Wall clock: when the wait was over; 0: SUSPEND. Concurrent waits end in the order of this and message_number. */
+	int64_t over_ns;
 };
 
 /* DTSS_REQUEST_SEND: adds a message to a job's mailbox. Set either task or task_key. */

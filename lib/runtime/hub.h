@@ -265,6 +265,12 @@ int hub_journal_add(struct hub_journal *journal, const struct dtss_step_record *
  * DTSS_VERDICT_JOBS_ENDED, together with the results.
  */
 int hub_journal_wait(struct hub_journal *journal, const struct dtss_wait *wait, char *message);
+/*
+ * Like hub_journal_wait(), but records nothing, so a message stays unread. The results are those of struct dtss_wait_result, and
+ * tell which of several concurrent waits was over first.
+ */
+int hub_journal_peek(struct hub_journal *journal, const struct dtss_wait *wait, int64_t *ret_over_ns,
+		     uint64_t *ret_message_number, char *message);
 
 /* ---- messages: send.c ---- */
 

@@ -364,6 +364,7 @@ int hub_journal_add(struct hub_journal *journal, const struct dtss_step_record *
 struct journal_verdict {
 	struct dtss_step_record record;
 	struct journal_bytes value;
+	int64_t over_ns;
 };
 
 static void journal_keep_verdict(struct hub_ask *ask, const struct dtss_answer *answer)
@@ -372,6 +373,7 @@ static void journal_keep_verdict(struct hub_ask *ask, const struct dtss_answer *
 
 	verdict->record.verdict = answer->u.wait->verdict;
 	verdict->record.message_number = answer->u.wait->message_number;
+	verdict->over_ns = answer->u.wait->over_ns;
 	journal_bytes_add(&verdict->value, answer->u.wait->value, answer->u.wait->value_len);
 }
 
@@ -388,16 +390,13 @@ static uint64_t journal_last_message(const struct hub_journal *journal, const ch
 	return 0;
 }
 
-int hub_journal_wait(struct hub_journal *journal, const struct dtss_wait *wait, char *message)
+/* The caller frees verdict->value.data, also after an error. */
+static int journal_ask_verdict(struct hub_journal *journal, const struct dtss_wait *wait,
+			       struct journal_verdict *verdict, char *message)
 {
 	struct dtss_wait request = *wait;
-	struct journal_verdict verdict = { .record = { .size = sizeof verdict.record,
-						       .name = wait->step,
-						       .kind = DTSS_STEP_WAIT,
-						       .message_name = wait->message_name } };
-	struct dtss_step_record *record = &verdict.record;
 	struct hub_ask ask = {
-		.keep = journal_keep_verdict, .out = &verdict, .message = message, .request.u.wait = &request
+		.keep = journal_keep_verdict, .out = verdict, .message = message, .request.u.wait = &request
 	};
 	int rc;
 
@@ -410,8 +409,30 @@ int hub_journal_wait(struct hub_journal *journal, const struct dtss_wait *wait, 
 	request.fence = journal->fence;
 	request.last_message = journal_last_message(journal, wait->message_name);
 	rc = journal_ask(journal, &ask, DTSS_REQUEST_WAIT);
-	if (rc == 0)
-		rc = verdict.value.error;
+	return rc == 0 ? verdict->value.error : rc;
+}
+
+int hub_journal_peek(struct hub_journal *journal, const struct dtss_wait *wait, int64_t *ret_over_ns,
+		     uint64_t *ret_message_number, char *message)
+{
+	struct journal_verdict verdict = { 0 };
+	const int rc = journal_ask_verdict(journal, wait, &verdict, message);
+
+	free(verdict.value.data);
+	*ret_over_ns = verdict.over_ns;
+	*ret_message_number = verdict.record.message_number;
+	return rc < 0 ? rc : (int)verdict.record.verdict;
+}
+
+int hub_journal_wait(struct hub_journal *journal, const struct dtss_wait *wait, char *message)
+{
+	struct journal_verdict verdict = { .record = { .size = sizeof verdict.record,
+						       .name = wait->step,
+						       .kind = DTSS_STEP_WAIT,
+						       .message_name = wait->message_name } };
+	struct dtss_step_record *record = &verdict.record;
+	int rc = journal_ask_verdict(journal, wait, &verdict, message);
+
 	if (rc == 0 && (record->verdict == DTSS_VERDICT_MESSAGE || record->verdict == DTSS_VERDICT_TIMED_OUT)) {
 		record->value = verdict.value.data;
 		record->value_len = verdict.value.len;

@@ -125,7 +125,7 @@ const struct route routes[] = {
 	ROUTE("POST", V2 "/leases/{lease}/steps", WORKERS, api_lease_steps_append, ROUTE_COMMIT, NULL,
 	      "Record steps of a leased job", &api_lease_steps, &api_lease_steps_stored),
 	ROUTE("POST", V2 "/leases/{lease}/wait", WORKERS, api_lease_wait_check, ROUTE_COMMIT, NULL,
-	      "Check a wait of a leased job, and record its end", &api_lease_wait, &api_lease_record),
+	      "Check a wait of a leased job, and record its end", &api_lease_wait, &api_lease_verdict),
 	ROUTE("POST", V2 "/leases/{lease}/suspend", WORKERS, api_lease_suspend, ROUTE_COMMIT, NULL,
 	      "Return a leased job until one of its pending waits is over", &api_lease_suspension, &api_lease_ended),
 	ROUTE("GET", V2 "/workers", NODE, api_workers_list, 0, NULL, "List workers, sorted by name", NULL,

@@ -31,6 +31,8 @@ static const struct json_field wait_fields[] = {
 	  .about = "Wait until all these jobs have finished" },
 	{ WAIT(timeout_ms), .kind = &kind_number, .max = DTSS_WAIT_MS_MAX,
 	  .about = "Counts from the first request for this step; alone, it makes the wait a sleep" },
+	{ JSON_MEMBER(struct steps_call, peek), .kind = &kind_truth,
+	  .about = "Record nothing, and say when the wait was over" },
 };
 const struct json_shape api_lease_wait = { JSON_SHAPE("LeaseWait", wait_fields, struct steps_call) };
 

@@ -109,6 +109,25 @@ static const struct json_field record_fields[] = {
 };
 const struct json_shape api_lease_record = { JSON_SHAPE("LeaseStep", record_fields, struct lease_record) };
 
+static const struct json_field verdict_fields[] = {
+	{ RECORD(name), .kind = &kind_text, .flags = JSON_THERE, .about = "The name of the wait's record" },
+	{ RECORD(kind), .kind = &kind_word, .words = &api_step_kinds, .flags = JSON_THERE },
+	{ RECORD(verdict), .kind = &kind_word, .words = &verdicts, .flags = JSON_THERE },
+	{ .name = "value",
+	  .kind = &kind_args,
+	  .flags = JSON_NULLABLE,
+	  .write = value_write,
+	  .about = "The received message; absent with peek" },
+	{ JSON_MEMBER(struct lease_record, value_base64), .kind = &kind_text, .write = lease_value_write_nothing,
+	  .about = "A message that is not JSON, instead of value" },
+	{ RECORD(message_name), .kind = &kind_text, .about = "Name of the awaited message" },
+	{ JSON_MEMBER(struct lease_record, over_us), .kind = &kind_number,
+	  .about = "With peek: when the wait was over, in microseconds since 1970" },
+	{ RECORD(message_number), .kind = &kind_number, .about = "With peek: orders messages with the same over_us" },
+};
+const struct json_shape api_lease_verdict = { JSON_SHAPE("LeaseVerdict", verdict_fields, struct lease_record),
+					      .tolerant = 1 };
+
 void record_write(struct text *t, const struct dtss_step_record *record)
 {
 	json_write(t, &api_lease_record, &(struct lease_record){ .record = *record });

@@ -10,9 +10,10 @@ struct lease_record {
 	struct dtss_step_record record; /* Reading JSON sets neither its value nor its jobs. */
 	const char *value_base64, *error;
 	const dtss_task_id *jobs;
+	int64_t over_us; /* only in api_lease_verdict */
 };
 
-extern const struct json_shape api_lease_record;
+extern const struct json_shape api_lease_record, api_lease_verdict;
 /* Reads and writes an array of task IDs, of at most DTSS_SUBMIT_MANY_MAX. */
 extern const struct json_kind kind_task_ids;
 

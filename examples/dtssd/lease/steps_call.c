@@ -270,6 +270,16 @@ static void call_append(struct steps_call *c, const struct lease_record *records
 
 /* ---- waiting ---- */
 
+static void call_reply_peek(struct steps_call *c, const struct dtss_step_record *record, int64_t over_ns)
+{
+	struct lease_record shown = { .record = *record, .over_us = over_ns / 1000 };
+	struct text t = { 0 };
+
+	shown.record.value_len = 0;
+	json_write(&t, &api_lease_verdict, &shown);
+	call_finish(c, &t);
+}
+
 /* The worker records the end of awaited jobs, because that record must follow those of their results. */
 static void wait_answered(struct exchange *x, const struct dtss_answer *answer)
 {
@@ -285,7 +295,9 @@ static void wait_answered(struct exchange *x, const struct dtss_answer *answer)
 	record.message_number = answer->u.wait->message_number;
 	record.value = answer->u.wait->value;
 	record.value_len = answer->u.wait->value_len;
-	if (record.verdict == DTSS_VERDICT_SUSPEND || record.verdict == DTSS_VERDICT_JOBS_ENDED)
+	if (c->peek)
+		call_reply_peek(c, &record, answer->u.wait->over_ns);
+	else if (record.verdict == DTSS_VERDICT_SUSPEND || record.verdict == DTSS_VERDICT_JOBS_ENDED)
 		call_reply_record(c, &record);
 	else
 		call_append(c, &(struct lease_record){ .record = record }, 1);

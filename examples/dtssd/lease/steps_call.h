@@ -18,6 +18,7 @@ struct steps_call {
 	struct lease_record *records;
 	size_t record_count;
 	struct dtss_wait wait;
+	uint32_t peek; /* 1: the verdict is not recorded */
 	/* Its progress. */
 	struct text unread; /* bytes of the stream that are read, but not decoded */
 	struct text chunk;  /* the encoded records to append */

@@ -5,8 +5,9 @@ Makes the concurrent branches of an async durable job take the same course in ev
 A branch continues after a step, a request or a wait only when its turn has come. Turns follow the order of the records,
 and each begins when the job has no runnable code left. So a race has the same winner in every replay.
 
-The scheduler is asked about waits only while the job has nothing else to do, and about one at a time. So a wait that
-loses a race cannot have consumed a message. When all waits are pending, the job suspends.
+The scheduler is asked about waits only while the job has nothing else to do, and about one at a time. Of several
+waits, only the one that was over first gets its record. So the winner of a race does not depend on when the job runs,
+and a loser cannot have consumed a message. When all waits are pending, the job suspends.
 
 A timeout of asyncio around a wait becomes a durable wait too. An operation that is cancelled gets a record, so that its
 replay is cancelled at the same point.
@@ -18,13 +19,13 @@ import itertools
 import time
 from contextlib import contextmanager
 from contextvars import Context, ContextVar, copy_context
-from typing import Any, Awaitable, Callable, Coroutine, Dict, Iterator, List, Optional, Tuple
+from typing import Any, Awaitable, Callable, Coroutine, Dict, Iterator, List, Optional, Set, Tuple
 
 from . import _declared as c
 from . import _deferred, _job_loop
 from ._control import Suspended
 from ._interrupt import aside
-from ._journal import Condition, Record
+from ._journal import Condition, Moment, Record
 from ._replay import Replay, enclosing_step, must_not_start
 from ._waits import Wait, milliseconds
 
@@ -47,6 +48,12 @@ class Turn:
         self.future, self.task = asyncio.get_running_loop().create_future(), asyncio.current_task()
         self.is_pending = False  # The scheduler has said so since the last verdict.
         self.is_registered = False  # The scheduler has said so in this run.
+        self.asked = 0  # the number of the latest request about the wait
+        self.over: Optional[Moment] = None  # when the wait was over, if the scheduler has said that it is
+
+    @property
+    def message_name(self) -> str:
+        return self.wait.condition.message_name if self.wait is not None else ""
 
     def is_over(self) -> bool:
         return bool(self.future.done())
@@ -74,6 +81,10 @@ class TimeoutTurn(Turn):
     def is_over(self) -> bool:
         return bool(self.future.done() or self._timer.cancelled())
 
+    def is_abandoned(self) -> bool:
+        """Whether the scheduler still has this wait, although the code that it limits has ended in time."""
+        return self.asked > 0 and self._timer.cancelled() and not self.future.done()
+
     def give(self) -> None:
         super().give()
         self._timer._callback = self._callback
@@ -92,7 +103,7 @@ class Branches:
     def __init__(self, replay: Replay) -> None:
         self._replay, self._asyncio = replay, _deferred.load("asyncio")
         self._recorded: List[Tuple[int, int, Turn]] = []  # a heap, by the position of the record
-        self._undecided: Dict[Turn, None] = {}  # in the order in which the scheduler is asked
+        self._undecided: Dict[Turn, None] = {}  # in the order of the calls
         self._timeouts: List[TimeoutTurn] = []
         self._numbers = itertools.count()
         self._coordinator: Any = None
@@ -248,6 +259,8 @@ class Branches:
         while self._recorded and self._recorded[0][2].is_over():
             heapq.heappop(self._recorded)
         if not self._recorded:
+            self._replay.defer([Record(turn.name, c.DTSS_STEP_ERROR, error_type=CANCELLED) for turn in self._undecided
+                                if isinstance(turn, TimeoutTurn) and turn.is_abandoned()])
             self._undecided = {turn: None for turn in self._undecided if not turn.is_over()}
         return bool(self._recorded or self._undecided)
 
@@ -291,33 +304,55 @@ class Branches:
             self._enqueue(self._timeouts[-1])
         return True
 
-    def _next_to_ask(self) -> Optional[Turn]:
+    def _next_unknown(self, since: int) -> Optional[Turn]:
         """
-        Return a wait that is not known to be pending.
+        Return a wait that is not known to be over, nor to have been pending after the request with this number.
 
         The scheduler allows few pending waits. So of those that may start late, only some are registered at a time.
         The job resumes when one of them ends, and then asks about the others.
         """
         has_room = sum(turn.is_registered for turn in self._undecided) < LATE_WAITS_MAX
+        claimed: Set[str] = set()  # An earlier receive gets the next message of these names.
         for turn in self._undecided:
             may_start_late = turn.wait is not None and turn.wait.may_start_late
-            if not turn.is_pending and (has_room or turn.is_registered or not may_start_late):
+            is_known = turn.over is not None or (turn.is_pending and turn.asked > since)
+            may_ask = has_room or turn.is_registered or not may_start_late
+            if may_ask and not is_known and turn.message_name not in claimed:
                 return turn
+            if turn.over is not None and turn.message_name:
+                claimed.add(turn.message_name)
         return None
 
     async def _ask_next(self, context: Context) -> None:
-        turn = self._next_to_ask()
+        """Give a turn to the wait that was over first, once no other wait can have been over before it."""
+        over = [turn for turn in self._undecided if turn.over is not None]
+        first = min(over, key=lambda turn: turn.over or (), default=None)
+        unknown = self._next_unknown(first.asked if first else 0)
+        turn = unknown or first
         if turn is None or turn.wait is None:
             raise Suspended()
         self._is_asking = True  # Until the branch has its verdict, no timer may cancel it.
-        is_decided = await aside(context.copy().run, turn.wait.ask)
+        turn.asked = next(self._numbers)
+        if unknown is not None and len(self._undecided) > 1:
+            turn.over = await aside(context.copy().run, self._replay.peek, turn.name, turn.wait.condition)
+            turn.is_pending = turn.over is None
+            turn.is_registered |= turn.is_pending
+        elif await aside(context.copy().run, turn.wait.ask):
+            self._conclude(turn)
+        else:
+            turn.over, turn.is_pending, turn.is_registered = None, True, True
+
+    def _conclude(self, turn: Turn) -> None:
+        """Continue the branch whose wait has just got its record."""
         del self._undecided[turn]
-        turn.is_pending = turn.is_registered = not is_decided
-        if is_decided:  # A job that always finds a message never suspends, so the other waits are asked again.
+        for other in self._undecided:
+            if turn.message_name and other.message_name == turn.message_name:
+                other.over = None  # It may have seen the same message.
+        if all(other.over is None for other in self._undecided):  # Asking again may save a suspension.
             for other in self._undecided:
                 other.is_pending = False
         self._enqueue(turn)
-        if is_decided and not turn.is_over():
+        if not turn.is_over():
             turn.give()
 
     def _halt(self, error: BaseException) -> None:

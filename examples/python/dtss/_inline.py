@@ -232,6 +232,9 @@ class InlineHub:
     def _have_ended(self, ids: Sequence[int]) -> bool:
         return all(id not in self._runs or self._run(id).latest(("succeeded",)).view.ended for id in ids)
 
+    def _ended_ns(self, ids: Sequence[int]) -> int:
+        return max((self._run(id).latest(("succeeded",)).finished_ns for id in ids if id in self._runs), default=0)
+
     def _is_ready(self, run: Run) -> bool:
         """Whether a parked job can continue."""
         return run.history.is_satisfied() if run.started_ns else self._have_ended([id for id, _ in run.after])
@@ -321,7 +324,8 @@ class InlineHub:
 
     def _add(self, queue: Queue, spec: Any) -> Run:
         with self._lock:
-            return self._runs.setdefault(id := next(self._ids), Run(id, queue, spec, History(self._have_ended)))
+            history = History(self._have_ended, self._ended_ns)
+            return self._runs.setdefault(id := next(self._ids), Run(id, queue, spec, history))
 
     def _dispatch(self, run: Run) -> None:
         attempt = current()
@@ -441,7 +445,7 @@ class InlineHub:
             if next(skips) == SKIPS_MAX:
                 run.finish(CANCELLED)
                 raise endless(run)
-            history.now_ms += history.next_deadline_ms() or 0
+            history.advance(history.next_deadline_ms() or 0)
             return False
         run.view = View("delayed", False, "none", run.view.attempts, "", reason=history.reason())
         self._parked.add(run)

@@ -70,7 +70,7 @@ class Parked:
             if step_ms == math.inf:
                 return
             for run in self._all():
-                run.history.now_ms += int(step_ms)
+                run.history.advance(int(step_ms))
                 if seconds is None and run.history.next_deadline_ms() == 0:
                     skips[run.id] = skips.get(run.id, 0) + 1
                     if skips[run.id] > SKIPS_MAX:

@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import itertools
 import threading
+import time
 from typing import Callable, Dict, List, NamedTuple, Optional, Sequence, Set
 
 from . import _declared as c
 from ._exceptions import Refused, because
-from ._journal import Condition, Contents, Record
+from ._journal import Condition, Contents, Moment, Record
 
 MESSAGE_BYTES_MIN = 128  # A shorter message counts as this size.
 REASONS = ("awaiting_message", "awaiting_jobs", "sleeping")
@@ -18,6 +19,7 @@ class Message(NamedTuple):
     name: str
     value: bytes
     sent_ms: int
+    sent_ns: int  # Unlike the simulated clock, the real one orders the events of different jobs.
 
 
 class Pending(NamedTuple):
@@ -32,10 +34,14 @@ class Pending(NamedTuple):
 
 
 class History:
-    """What the runs of a job and its manual retries share. have_ended(ids) tells whether those jobs have finished."""
+    """
+    What the runs of a job and its manual retries share.
 
-    def __init__(self, have_ended: Callable[[Sequence[int]], bool]) -> None:
-        self._have_ended, self._lock = have_ended, threading.RLock()
+    have_ended(ids) tells whether those jobs have finished, and ended_ns(ids) when the last of them did.
+    """
+
+    def __init__(self, have_ended: Callable[[Sequence[int]], bool], ended_ns: Callable[[Sequence[int]], int]) -> None:
+        self._have_ended, self._ended_ns, self._lock = have_ended, ended_ns, threading.RLock()
         self.records: Dict[str, Record] = {}
         self.requests: Dict[str, List[int]] = {}  # the response to each submit and send, by the name of its record
         self.unread: List[Message] = []
@@ -43,10 +49,11 @@ class History:
         self.now_ms = self._size = 0
         self._waits: Dict[str, Pending] = {}
         self._current: Set[str] = set()  # the waits that are pending in the latest run
+        self._expired: Dict[str, Moment] = {}  # when the simulated clock has reached the deadline of each wait
 
     def for_repetition(self) -> History:
         """Return the history of a retry that repeats the steps."""
-        history = History(self._have_ended)
+        history = History(self._have_ended, self._ended_ns)
         history.unread, history.keys = [message._replace(sent_ms=0) for message in self.unread], dict(self.keys)
         return history
 
@@ -65,6 +72,7 @@ class History:
             for record in records:
                 self.records[record.name] = record
                 self._waits.pop(record.name, None)
+                self._expired.pop(record.name, None)
                 self._current.discard(record.name)
                 if record.verdict == c.DTSS_VERDICT_MESSAGE:
                     self.unread.remove(next(each for each in self.unread if each.name == record.message_name))
@@ -74,11 +82,20 @@ class History:
             values = [value, *(message.value for message in self.unread)]
             if sum(max(len(each), MESSAGE_BYTES_MIN) for each in values) > c.DTSS_MAILBOX_BYTES_MAX:
                 raise Refused(because(c.DTSS_E_FULL, "mailbox_full"), c.WORDINGS["mailbox_full"])
-            self.unread.append(Message(name, value, self.now_ms))
+            self.unread.append(Message(name, value, self.now_ms, time.time_ns()))
             if key is not None:
                 self.keys[key] = None
                 if len(self.keys) > c.DTSS_MAILBOX_KEYS_MAX:
                     del self.keys[next(iter(self.keys))]
+
+    def advance(self, ms: int) -> None:
+        """Move the simulated clock."""
+        with self._lock:
+            self.now_ms += ms
+            now_ns = time.time_ns()
+            for step, (_, deadline_ms) in self._waits.items():
+                if deadline_ms is not None and deadline_ms <= self.now_ms:
+                    self._expired.setdefault(step, (now_ns, deadline_ms))
 
     def _verdict(self, step: str) -> Record:
         condition, deadline_ms = self._waits[step]
@@ -92,21 +109,41 @@ class History:
             return record._replace(verdict=c.DTSS_VERDICT_TIMED_OUT)
         return record
 
+    def _is_any_over(self) -> bool:
+        """Whether a wait is over that has not been told to suspend in this run."""
+        return any(self._verdict(step).verdict != c.DTSS_VERDICT_SUSPEND for step in self._waits.keys() - self._current)
+
     def decide(self, step: str, condition: Condition) -> Record:
-        """Every wait suspends the job once, even if it is satisfied, so that a test always replays the code."""
+        """
+        Every wait suspends the job once, even if it is satisfied, so that a test always replays the code.
+
+        The exception is a wait beside one that is over, because it would otherwise lose a race that it has won.
+        """
         with self._lock:
-            is_new = step not in self._waits
-            if is_new:
+            must_suspend = step not in self._waits and not self._is_any_over()
+            if step not in self._waits:
                 timeout = condition.timeout_ms
                 self._waits[step] = Pending(condition, None if timeout is None else self.now_ms + timeout)
+                self.advance(0)
             record = self._verdict(step)
             if record.verdict == c.DTSS_VERDICT_SUSPEND:
                 if step not in self._current and len(self._current) >= c.DTSS_WAITS_MAX:
                     raise Refused(because(c.DTSS_E_STATE, "too_many_waits"), c.WORDINGS["too_many_waits"])
-            elif not is_new:
+            elif not must_suspend:
+                self._current.discard(step)
                 return record
             self._current.add(step)
             return record._replace(verdict=c.DTSS_VERDICT_SUSPEND, value=b"")
+
+    def peek(self, step: str, condition: Condition) -> Optional[Moment]:
+        with self._lock:
+            verdict = self.decide(step, condition).verdict
+            if verdict == c.DTSS_VERDICT_MESSAGE:
+                return next((each.sent_ns, index) for index, each in enumerate(self.unread)
+                            if each.name == condition.message_name)
+            if verdict == c.DTSS_VERDICT_JOBS_ENDED:
+                return self._ended_ns(condition.jobs), 0
+            return self._expired[step] if verdict == c.DTSS_VERDICT_TIMED_OUT else None
 
     def pending(self) -> List[Pending]:
         with self._lock:
@@ -148,6 +185,9 @@ class InlineJournal:
         if record.verdict in (c.DTSS_VERDICT_MESSAGE, c.DTSS_VERDICT_TIMED_OUT):
             self._store([record])
         return record
+
+    def peek(self, step: str, condition: Condition) -> Optional[Moment]:
+        return self._history.peek(step, condition)
 
     def close(self) -> None:
         pass

@@ -38,6 +38,9 @@ class Condition(NamedTuple):
     jobs: Tuple[int, ...] = ()
 
 
+# When a wait was over: the time in nanoseconds, and a number that breaks a tie.
+Moment = Tuple[int, int]
+
 # The values of all records by name, in the order of storage, and the records that are more than a value.
 Contents = Tuple[Dict[str, bytes], Dict[str, Record]]
 
@@ -51,6 +54,9 @@ class Journal(Protocol):
 
     def wait(self, step: str, condition: Condition) -> Record:
         """Return the verdict. A message or a timeout has been recorded."""
+
+    def peek(self, step: str, condition: Condition) -> Optional[Moment]:
+        """Like wait(), but record nothing. Return when the wait was over, or None if it is pending."""
 
     def close(self) -> None: ...
 
@@ -78,6 +84,13 @@ def _fill(entry: Any, record: Record) -> None:
         entry.message_name, entry.error_type = record.message_name.encode() or None, record.error_type.encode() or None
     if record.jobs:
         entry.jobs, entry.job_count = pointer_to(struct.pack(f"<{len(record.jobs)}Q", *record.jobs)), len(record.jobs)
+
+
+def _wait_of(step: str, condition: Condition) -> Any:
+    jobs = (ctypes.c_uint64 * len(condition.jobs))(*condition.jobs)
+    return c.dtss_wait(step=step.encode(), message_name=condition.message_name.encode() or None,
+                       jobs=jobs if condition.jobs else None, job_count=len(jobs),
+                       has_timeout=condition.timeout_ms is not None, timeout_ms=condition.timeout_ms or 0)
 
 
 class HubJournal:
@@ -119,10 +132,7 @@ class HubJournal:
         _ok(self._ask(lambda: _lib.hub_journal_add(self._journal, array, len(records))))
 
     def wait(self, step: str, condition: Condition) -> Record:
-        jobs, message = (ctypes.c_uint64 * len(condition.jobs))(*condition.jobs), message_buffer()
-        wait = c.dtss_wait(step=step.encode(), message_name=condition.message_name.encode() or None,
-                           jobs=jobs if condition.jobs else None, job_count=len(jobs),
-                           has_timeout=condition.timeout_ms is not None, timeout_ms=condition.timeout_ms or 0)
+        wait, message = _wait_of(step, condition), message_buffer()
         verdict = _ok(self._ask(lambda: _lib.hub_journal_wait(self._journal, wait, message)), message)
         if verdict != c.DTSS_VERDICT_MESSAGE:
             return Record(step, c.DTSS_STEP_WAIT, verdict=verdict, message_name=condition.message_name)
@@ -130,6 +140,13 @@ class HubJournal:
             if not self._free.alive:
                 raise Refused(c.DTSS_E_FENCED)
             return _record_of(_brief.hub_journal_find(self._journal, step.encode())[0])
+
+    def peek(self, step: str, condition: Condition) -> Optional[Moment]:
+        wait, message = _wait_of(step, condition), message_buffer()
+        over_ns, number = ctypes.c_int64(), ctypes.c_uint64()
+        verdict = _ok(self._ask(lambda: _lib.hub_journal_peek(self._journal, wait, ctypes.byref(over_ns),
+                                                              ctypes.byref(number), message)), message)
+        return None if verdict == c.DTSS_VERDICT_SUSPEND else (over_ns.value, number.value)
 
     def close(self) -> None:
         """If a thread that has outlived its job is still in a request, the garbage collector frees the memory."""

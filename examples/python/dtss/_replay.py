@@ -14,15 +14,16 @@ import sys
 import threading
 from contextlib import contextmanager
 from contextvars import ContextVar
-from typing import Any, Dict, Iterator, List, NoReturn, Optional, Sequence, Set, Tuple
+from typing import Any, Callable, Dict, Iterator, List, NoReturn, Optional, Sequence, Set, Tuple
 
 from . import _declared as c
 from . import _deferred
 from ._attempt import Attempt, current, running
 from ._control import Fatal, Snooze, Suspended
 from ._exceptions import Error, Outage, Refused, Stopped, Unstorable, outages
-from ._journal import Condition, Record
+from ._journal import Condition, Moment, Record
 from ._safe_points import checkpoint
+from ._typing import T
 
 OWN = "#"  # the first character of the names that are not those of steps
 SHORTENED_MIN = c.DTSS_NAME_LEN_MAX - 3  # the least size of a name that fit() has shortened
@@ -265,13 +266,12 @@ class Replay:
             error = unrecorded(name, "return smaller values, or split the job", TOO_MANY_BYTES)
         return self.refuse(str(error)) if self.is_durable else error
 
-    def ask(self, name: str, condition: Condition) -> int:
-        """Return the scheduler's verdict on a wait. A message or a timeout then has a record."""
+    def _ask_journal(self, request: Callable[[str, Condition], T], name: str, condition: Condition) -> T:
         self.begin()
         self.flush()
         try:
             with self._writing, outages("begin a wait"):
-                record = self._journal.wait(name, condition)
+                return request(name, condition)
         except Outage as error:
             self.stop_with(error)
             raise
@@ -279,6 +279,14 @@ class Replay:
             if error.code == c.DTSS_E_FENCED:
                 raise Stopped("the job was cancelled or lost its lease") from None
             raise self.refuse(f"the job cannot wait: {error}") from None
+
+    def peek(self, name: str, condition: Condition) -> Optional[Moment]:
+        """Return when a wait was over, or None if it is pending. The wait gets no record."""
+        return self._ask_journal(self._journal.peek, name, condition)
+
+    def ask(self, name: str, condition: Condition) -> int:
+        """Return the scheduler's verdict on a wait. A message or a timeout then has a record."""
+        record = self._ask_journal(self._journal.wait, name, condition)
         if record.verdict in (c.DTSS_VERDICT_MESSAGE, c.DTSS_VERDICT_TIMED_OUT):
             with self._changed:
                 self.has_added = True

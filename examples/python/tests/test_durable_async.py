@@ -116,3 +116,104 @@ def test_a_branch_that_waits_outside_a_step_is_refused(memory, monkeypatch):
     handle = job.submit()
     memory.work(until_idle=True)
     assert "sleep has been waiting outside a step" in handle.info().error
+
+
+async def first_of(**waits):
+    tasks = {asyncio.ensure_future(wait): name for name, wait in waits.items()}
+    (winner,), losers = await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED)
+    for loser in losers:
+        loser.cancel()
+    return tasks[winner]
+
+
+@pytest.fixture(params=["inline", "worker"])
+def stepwise(request):
+    """A queue whose jobs make no progress between the calls of its run(), unless it is inline."""
+    q = dtss.open(inline=request.param == "inline")
+    yield q, (lambda: None) if request.param == "inline" else (lambda: q.work(until_idle=True))
+    q.close()
+
+
+@pytest.mark.parametrize("order", [("approve", "reject"), ("reject", "approve")])
+def test_the_earlier_of_two_messages_wins(stepwise, order):
+    q, run = stepwise
+
+    @q.task(name="job", durable=True)
+    async def job():
+        await dtss.areceive("go")
+        winner = await first_of(approve=dtss.areceive("approve"), reject=dtss.areceive("reject"))
+        await dtss.asleep(0.001)
+        return [winner, await dtss.areceive(order[1])]
+
+    handle = job.submit()
+    for name in (*order, "go"):
+        handle.send(name, name)
+    run()
+    assert handle.result(30) == list(order)
+
+
+def test_the_job_that_ended_first_wins(stepwise):
+    q, run = stepwise
+
+    @q.task(name="child")
+    def child():
+        pass
+
+    @q.task(name="job", durable=True)
+    async def job(early, late):
+        await dtss.areceive("go")
+        return await first_of(message=dtss.areceive("m"), late=q.job(late), early=q.job(early))
+
+    ids = []
+    for _ in range(2):
+        ids.append(child.submit().id)
+        run()
+    handle = job.submit(*ids)
+    handle.send("m")
+    handle.send("go")
+    run()
+    assert handle.result(30) == "early"
+
+
+def test_a_deadline_counts_while_the_job_cannot_run(memory, place):
+    @memory.task(name="job", durable=True)
+    async def job(form):
+        if form == "wait_for":
+            try:
+                return await asyncio.wait_for(dtss.areceive("m"), 3)
+            except asyncio.TimeoutError:
+                return "timer"
+        waits = [("timer", dtss.asleep(3)), ("message", dtss.areceive("m"))]
+        return await first_of(**dict(waits if form == "timer first" else reversed(waits)))
+
+    @memory.task(name="outage")
+    def outage():
+        place.until(lambda: all(each.state == "delayed" for each in in_time + late))
+        memory.pause()
+        for each in in_time:
+            each.send("m", "message")
+        place.until(lambda: all(each.state != "delayed" for each in late))
+        for each in late:
+            each.send("m", "message")
+        memory.resume()
+
+    in_time, late = ([job.submit(form) for form in ("timer first", "message first", "wait_for")] for _ in range(2))
+    outage.submit()
+    memory.work(until_idle=True)
+    assert [each.result(30) for each in in_time + late] == ["message"] * 3 + ["timer"] * 3
+
+
+def test_a_timeout_that_was_not_reached_is_no_pending_wait(stepwise):
+    q, run = stepwise
+
+    @q.task(name="job", durable=True)
+    async def job():
+        await dtss.areceive("go")
+        return [await asyncio.wait_for(dtss.areceive("item"), 3600) for _ in range(70)]
+
+    handle = job.submit()
+    for number in range(70):
+        handle.send("item", number)
+    handle.send("go")
+    run()
+    assert handle.result(30) == list(range(70))

@@ -91,8 +91,10 @@ export async function results(
   const replayed = run.replay(step), record = await (replayed ?? run.wait({ step, jobs: ids, timeout_ms: timeout }));
   if (record.verdict === "timed_out") throw new DtssError("the awaited jobs have not finished in time", "AGAIN");
   if (!replayed) {
-    added = await run.track("step", () => readResults(run, ids, read));
-    await run.conclude([...added, { name: step, kind: "wait", verdict: "jobs_ended" }]);
+    await run.endWait(async () => {
+      added = await run.track("step", () => readResults(run, ids, read));
+      await run.conclude([...added, { name: step, kind: "wait", verdict: "jobs_ended" }]);
+    });
   }
   const unstored = new Map(added.map((each) => [each.name, each]));
   return ids.map((id) => {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The records of one lease. Requests are sent one at a time, so their promises resolve in the order of the stored records.
 import { setImmediate as nextTurn } from "node:timers/promises";
-import type { StepRecord, WaitRequest } from "./records.js";
+import type { StepRecord, WaitRequest, WaitResponse } from "./records.js";
 import { stringify } from "./values.js";
 
 /** Records share a request up to this length of their JSON. A longer record is sent alone. */
@@ -65,9 +65,9 @@ export class Journal {
     return this.add("hold", records);
   }
 
-  /** Check a wait. The scheduler has recorded the returned verdict if it is "message" or "timed_out". */
-  wait(request: WaitRequest): Promise<StepRecord> {
-    return this.add("wait", [], request) as Promise<StepRecord>;
+  /** Check a wait. Without `peek`, the scheduler has recorded the returned verdict if it is "message" or "timed_out". */
+  wait(request: WaitRequest): Promise<WaitResponse> {
+    return this.add("wait", [], request) as Promise<WaitResponse>;
   }
 
   /** Forget the held records whose names start with this prefix. */

@@ -30,6 +30,14 @@ export interface WaitRequest {
   message_name?: string;
   jobs?: number[];
   timeout_ms?: number;
+  /** Record nothing, so that a message stays unread. */
+  peek?: boolean;
+}
+
+/** The response to a wait. With `peek`, it says when the wait was over; the message's number breaks a tie. */
+export interface WaitResponse extends StepRecord {
+  over_us?: number;
+  message_number?: number;
 }
 
 export const isOutcome = (record: StepRecord) => OUTCOME_NAME.test(record.name);

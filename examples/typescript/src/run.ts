@@ -2,9 +2,10 @@
 // One run of a handler that uses steps: its replay, its pending waits, and its end.
 //
 // A pending wait does not end the run by itself, because it may lose a race. The run suspends when only such waits are left.
+// Several waits end in the order in which they were over, so the winner of a race does not depend on when the job runs.
 import { Fatal, Snooze, Stopped, Suspended } from "./job.js";
 import { Journal, type LeaseRequest, type StepPage } from "./journal.js";
-import { Counter, type StepRecord, type WaitRequest, isOutcome } from "./records.js";
+import { Counter, type StepRecord, type WaitRequest, type WaitResponse, isOutcome } from "./records.js";
 import { DtssError } from "./transport.js";
 import { Turns } from "./turns.js";
 
@@ -39,10 +40,18 @@ interface PendingWait {
   request: WaitRequest;
   /** The scheduler has yet to be asked, for the first time or again. */
   isDue: boolean;
+  /** The number of the latest request about the wait. */
+  asked: number;
+  /** The response that has said that the wait is over, without recording that. */
+  over?: WaitResponse;
   /** The number of outcomes that the handler had seen when the wait began. */
   turn: number;
   resolve: (record: StepRecord) => void;
   reject: (error: unknown) => void;
+}
+
+function byEnd({ over: a }: PendingWait, { over: b }: PendingWait): number {
+  return (a?.over_us ?? 0) - (b?.over_us ?? 0) || (a?.message_number ?? 0) - (b?.message_number ?? 0);
 }
 
 const never = () => new Promise<never>(() => {});
@@ -58,6 +67,9 @@ export class Run {
   private waits: PendingWait[] = [];
   private turn = 0;
   private isChecking = false;
+  private checks = 0;
+  /** A wait is over, and the others must not overtake it while its record is prepared. */
+  private isEndingWait = false;
   /** The number of steps and other operations that are under way, and of those among them that are not steps. */
   private active = 0;
   private activeRequests = 0;
@@ -160,10 +172,21 @@ export class Run {
       throw this.abort(new Fatal(`an earlier receive("${name}") is still pending, and would take the message; ${fix}`));
     }
     const record = await new Promise<StepRecord>((resolve, reject) => {
-      this.waits.push({ request, isDue: true, turn, resolve, reject });
+      this.waits.push({ request, isDue: true, asked: 0, turn, resolve, reject });
       this.turns!.schedule();
     });
     return record.verdict === "jobs_ended" ? record : this.deliver(record);
+  }
+
+  /** Record the verdict "jobs_ended" with this function, before any other wait ends. */
+  async endWait(record: () => Promise<unknown>): Promise<void> {
+    this.isEndingWait = true;
+    try {
+      await record();
+    } finally {
+      this.isEndingWait = false;
+      this.turns!.schedule();
+    }
   }
 
   /** Make this error the outcome of the run, unless there is one already. Returns the outcome. */
@@ -231,9 +254,13 @@ export class Run {
 
   /** The handler has done all that it can, so check a wait, or suspend. */
   private decide(): void {
-    if (this.isChecking || !this.waits.length) return;
-    const due = this.waits.find((wait) => wait.isDue && !this.isBehindAnother(wait));
-    if (due) return void this.check(due);
+    if (this.isChecking || this.isEndingWait || !this.waits.length) return;
+    const rivals = this.waits.filter((wait) => !this.isBehindAnother(wait));
+    const first = rivals.filter(({ over }) => over).sort(byEnd).at(0);
+    // A wait that was pending before the request about the first one may have been over earlier.
+    const unknown = rivals.find(({ over, isDue, asked }) => !over && (isDue || asked < (first?.asked ?? 0)));
+    if (unknown) return void this.check(unknown, rivals.length > 1);
+    if (first) return void this.check(first, false);
     // A handler that has begun no wait since its last outcome may have left a race, and may now await something else.
     const isBlocked = this.waits.some(({ turn }) => turn === this.turn) && !this.turns!.isReplaying;
     if (this.active === 0 && isBlocked) return this.endWithSuspension();
@@ -247,12 +274,14 @@ export class Run {
     return name !== undefined && this.waits.find((other) => other.request.message_name === name) !== wait;
   }
 
-  private async check(wait: PendingWait): Promise<void> {
+  private async check(wait: PendingWait, peek: boolean): Promise<void> {
     this.isChecking = true;
     wait.isDue = false;
+    wait.asked = ++this.checks;
     try {
-      const record = await this.journal.wait(wait.request);
-      if (record.verdict !== "suspend") {
+      const record = await this.journal.wait(peek ? { ...wait.request, peek } : wait.request);
+      wait.over = record.verdict === "suspend" ? undefined : record;
+      if (wait.over && !peek) {
         this.waits = this.waits.filter((other) => other !== wait);
         this.stopLingering();
         wait.resolve(record);

@@ -3,7 +3,7 @@
 import { type AnyHandler, Attempt, type Declaration, type Host, type Outcome } from "./attempt.js";
 import type { ArgsOf, HandlersWithOptions, JobId, Mailbox, Recipient, ResultOf, TaskOptions } from "./index.js";
 import { JobFailed } from "./job.js";
-import { type StepRecord, type WaitRequest, messageValue, valueIn } from "./records.js";
+import { type StepRecord, type Verdict, type WaitRequest, type WaitResponse, messageValue, valueIn } from "./records.js";
 import { restored } from "./results.js";
 import { type Call, DtssError } from "./transport.js";
 import { type Received, decode, encode, parse, stringify } from "./values.js";
@@ -28,24 +28,32 @@ interface Message {
   queue?: string;
 }
 
+/** A time on the test's clock, and the number of the event, which orders those of one time. */
+interface Moment {
+  ms: number;
+  event: number;
+}
+
 interface TestJob {
   id: number;
   task: Task;
   state: "ready" | "running" | "delayed" | "succeeded" | "failed";
   runs: number;
   records: Map<string, StepRecord>;
-  messages: Message[];
+  messages: (Message & { sent: Moment })[];
   messageKeys: Set<string>;
   /** The deadline of each wait, and the waits that were pending in the last run. */
-  deadlines: Map<string, number>;
+  deadlines: Map<string, Moment>;
   pending: Map<string, WaitRequest>;
   snoozedUntil: number;
+  ended?: Moment;
   result?: unknown;
   error?: string;
   running?: Promise<void>;
 }
 
 const isFinished = (job: TestJob) => job.state === "succeeded" || job.state === "failed";
+const byTime = (a: Moment, b: Moment) => a.ms - b.ms || a.event - b.event;
 const unsupported = (what: string) => new TypeError(`TestScheduler does not support ${what}; test that with a real scheduler`);
 
 /**
@@ -57,6 +65,7 @@ export class TestScheduler<Jobs = Record<string, (args: unknown) => unknown>> {
   private readonly jobs: TestJob[] = [];
   private readonly warnings: string[] = [];
   private now = 0;
+  private events = 0;
 
   constructor(handlers: HandlersWithOptions<Jobs>) {
     for (const [signature, handler] of Object.entries(handlers as Record<string, AnyHandler | Declaration | undefined>))
@@ -134,14 +143,14 @@ export class TestScheduler<Jobs = Record<string, (args: unknown) => unknown>> {
     if (key && job.messageKeys.has(key)) return job.id;
     if (isFinished(job)) throw new DtssError(`task ${job.id} has finished`, "STATE", "task_finished", 409);
     if (key) job.messageKeys.add(key);
-    job.messages.push(message);
+    job.messages.push({ ...message, sent: this.moment() });
     return job.id;
   }
 
   private nextDeadline(): number {
     let next = Infinity;
     for (const job of this.jobs.filter(({ state }) => state === "delayed"))
-      next = Math.min(next, job.snoozedUntil, ...[...job.pending.keys()].map((step) => job.deadlines.get(step)!));
+      next = Math.min(next, job.snoozedUntil, ...[...job.pending.keys()].map((step) => job.deadlines.get(step)!.ms));
     return next;
   }
 
@@ -150,15 +159,23 @@ export class TestScheduler<Jobs = Record<string, (args: unknown) => unknown>> {
     await this.settle();
   }
 
-  private verdict(job: TestJob, { step, message_name: name, jobs }: WaitRequest): StepRecord["verdict"] {
-    if (job.messages.some((message) => message.name === name)) return "message";
-    if (jobs?.every((id) => isFinished(this.find(id)))) return "jobs_ended";
-    return job.deadlines.get(step)! <= this.now ? "timed_out" : "suspend";
+  private moment(afterMs = 0): Moment {
+    return { ms: this.now + afterMs, event: ++this.events };
+  }
+
+  /** Return the verdict on a wait, and when the wait was over. */
+  private decide(job: TestJob, { step, message_name: name, jobs }: WaitRequest): { verdict: Verdict; over?: Moment } {
+    const message = job.messages.find((each) => each.name === name), deadline = job.deadlines.get(step)!;
+    const awaited = jobs?.map((id) => this.find(id));
+    if (message) return { verdict: "message", over: message.sent };
+    if (awaited?.every(isFinished))
+      return { verdict: "jobs_ended", over: awaited.map(({ ended }) => ended!).sort(byTime).at(-1) };
+    return deadline.ms <= this.now ? { verdict: "timed_out", over: deadline } : { verdict: "suspend" };
   }
 
   private isDue(job: TestJob): boolean {
     if (job.state !== "delayed") return job.state === "ready";
-    return job.snoozedUntil <= this.now || [...job.pending.values()].some((wait) => this.verdict(job, wait) !== "suspend");
+    return job.snoozedUntil <= this.now || [...job.pending.values()].some((wait) => this.decide(job, wait).verdict !== "suspend");
   }
 
   /** Run jobs until none is due. A worker would report a warning to onError, so the test gets it as an error. */
@@ -195,6 +212,7 @@ export class TestScheduler<Jobs = Record<string, (args: unknown) => unknown>> {
     const report = parse<{ result?: unknown; result_base64?: string; error?: string; delay_ms?: number }>(stringify(body));
     const states = { complete: "succeeded", fail: "failed", release: "delayed", suspend: "delayed" } as const;
     job.state = states[verb];
+    job.ended = this.moment();
     job.result = decode(report.result, report.result_base64);
     job.error = report.error?.split("\n")[0];
     if (verb !== "suspend") job.pending.clear();
@@ -208,12 +226,15 @@ export class TestScheduler<Jobs = Record<string, (args: unknown) => unknown>> {
     return {};
   }
 
-  private wait(job: TestJob, request: WaitRequest): StepRecord {
+  private wait(job: TestJob, request: WaitRequest): WaitResponse {
     const { step, message_name: name, timeout_ms: ms = Infinity } = request;
-    if (!job.deadlines.has(step)) job.deadlines.set(step, this.now + ms);
-    const record: StepRecord = { name: step, kind: "wait", verdict: this.verdict(job, request) };
+    if (!job.deadlines.has(step)) job.deadlines.set(step, this.moment(ms));
+    const { verdict, over } = this.decide(job, request);
+    const record: StepRecord = { name: step, kind: "wait", verdict };
     if (record.verdict === "suspend") job.pending.set(step, request);
     else job.pending.delete(step);
+    // The clock stands still between events, so they all take their numbers from one sequence with the messages.
+    if (request.peek) return { ...record, over_us: over && over.ms * 1000, message_number: over?.event };
     if (record.verdict === "message")
       record.value = job.messages.splice(job.messages.findIndex((message) => message.name === name), 1)[0].value;
     if (record.verdict === "message" || record.verdict === "timed_out") job.records.set(step, record);

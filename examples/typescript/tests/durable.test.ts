@@ -116,6 +116,46 @@ both("a message wins against a long sleep, and the handler may then await other 
   assert.equal(await d.result(id), "fine");
 });
 
+for (const order of [["approve", "reject"], ["reject", "approve"]]) {
+  both(`the earlier of two messages wins a race: ${order[0]}`, async (d) => {
+    const id = await d.start(async (job) => {
+      await job.receive("go");
+      const rivals = [job.receive("approve"), job.receive("reject")], winner = await Promise.race(rivals);
+      await job.sleep(5);
+      return [winner, await Promise.all(rivals)];
+    });
+    for (const name of [...order, "go"]) await d.send(id, name, name);
+    assert.deepEqual(await d.result(id), [order[0], ["approve", "reject"]]);
+  });
+}
+
+both("a job that has ended wins a race against a later message", async (d) => {
+  const id = await d.start(async (job) => {
+    const child = await d.client.submit("add", { a: 1, b: 2 });
+    await d.client.result(child);
+    await d.client.job(job.id).send("late", "message");
+    return Promise.race([job.receive("late"), d.client.result(child)]);
+  });
+  assert.equal(await d.result(id), 3);
+});
+
+scenario("a deadline counts in a race while no worker runs", async (t) => {
+  const { client } = await setUp(t), isIn = async (id: number, state: string) => (await client.info(id)).state === state;
+  const handlers: HandlersWithOptions<Jobs> = { add, any: { durable: true, handler: async (isTimerFirst, job) => {
+    const timer = () => job.sleep(4000).then(() => "timer");
+    return Promise.race(isTimerFirst ? [timer(), job.receive("m")] : [job.receive("m"), timer()]);
+  } } };
+  const inTime = await client.submit("any", true), late = await client.submit("any", false);
+  const worker = work(t, client, handlers);
+  await until(async () => (await isIn(inTime, "delayed")) && isIn(late, "delayed"));
+  await worker.stop();
+  await client.job(inTime).send("m", "message");
+  await until(() => isIn(late, "ready"));
+  await client.job(late).send("m", "message");
+  work(t, client, handlers);
+  assert.deepEqual(await client.results([inTime, late]), ["message", "timer"]);
+});
+
 both("one receive can lose several races", async (d) => {
   const id = await d.start(async (job) => {
     const review = job.receive("review");

@@ -107,6 +107,7 @@ void answer_put_verdict(struct wire_out *out, const struct dtss_answer *a)
 {
 	wire_put8(out, a->u.wait->verdict);
 	wire_put64(out, a->u.wait->message_number);
+	wire_put64(out, (uint64_t)a->u.wait->over_ns);
 	mailbox_put_value(out, a->u.wait->value, a->u.wait->value_len);
 }
 
@@ -118,6 +119,7 @@ void answer_get_verdict(struct pass *p, struct dtss_answer *a)
 	to->size = sizeof *to;
 	to->verdict = wire_in_range(&p->in, wire_get8(&p->in), 1, DTSS_VERDICTS - 1);
 	to->message_number = wire_get64(&p->in);
+	to->over_ns = (int64_t)wire_get64(&p->in);
 	to->value = mailbox_get_value(p, &to->value_len);
 	a->u.wait = result;
 }

@@ -33,8 +33,6 @@ int mail_wait_check(struct dtss_sched *s, const struct dtss_wait *wait);
  */
 int mail_wait(struct dtss_sched *s, struct dtss_time now, const struct dtss_wait *wait,
 	      const struct mail_jobs_state *jobs, struct dtss_wait_result *ret_result);
-/* Returns the deadline, on the wall clock, of a wait that mail_wait() has just found to have timed out. */
-int64_t mail_wait_deadline_ns(const struct dtss_sched *s, const struct dtss_wait *wait);
 /*
  * The live attempt has durably stored this record, so its wait, message or submission is dropped. Returns 1 if that has changed
  * the mailbox, or 0. The change has no event, and is stored with the next one that has.

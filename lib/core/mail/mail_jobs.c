@@ -54,6 +54,7 @@ static int jobs_satisfy_if_ended(struct dtss_sched *s, struct dtss_time now, str
 		if (wait->jobs != watch->part.number || wait->satisfied || !jobs_have_ended(s, watch))
 			continue;
 		wait->satisfied = 1;
+		wait->jobs_ended_ns = now.wall_ns;
 		if (mailbox_store(s, &now, &box, &(struct mailbox_change){ 0 }) != 0)
 			return DTSS_E_NOMEM;
 		suspend_wake(s, now, waiter);

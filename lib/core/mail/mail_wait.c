@@ -102,7 +102,13 @@ static const struct mail_message *wait_next_message(const struct dtss_sched *s, 
 	return NULL;
 }
 
-/* stored is NULL for the first request of a step. */
+/* Returns the deadline of a wait that has expired, on the wall clock. */
+static int64_t wait_expired_ns(struct dtss_time now, const struct mail_wait *stored)
+{
+	return stored ? (int64_t)((uint64_t)stored->since_ns + stored->timeout_ms * NS_PER_MS) : now.wall_ns;
+}
+
+/* stored is NULL for the first request of a step. If the engine has not seen the jobs end, it leaves over_ns to the driver. */
 static struct dtss_wait_result wait_decide(const struct dtss_sched *s, struct dtss_time now, const struct mailbox *box,
 					   const struct mail_wait *stored, const struct dtss_wait *wait,
 					   const struct mail_jobs_state *jobs)
@@ -110,6 +116,8 @@ static struct dtss_wait_result wait_decide(const struct dtss_sched *s, struct dt
 	const struct mail_message *message = wait_next_message(s, box, wait);
 	const int has_expired = stored ? suspend_left_ns(s, now, stored) == 0 : wait->has_timeout && !wait->timeout_ms;
 	const int is_late = message && stored && has_expired && message->number > stored->satisfied;
+	const int64_t jobs_ended_ns = stored ? stored->jobs_ended_ns : 0;
+	const int are_jobs_late = jobs_ended_ns != 0 && has_expired && jobs_ended_ns > wait_expired_ns(now, stored);
 	struct dtss_wait_result result = { .size = sizeof result, .verdict = DTSS_VERDICT_SUSPEND };
 
 	if (message && !is_late) {
@@ -117,10 +125,13 @@ static struct dtss_wait_result wait_decide(const struct dtss_sched *s, struct dt
 		result.message_number = message->number;
 		result.value = message->value;
 		result.value_len = message->value_len;
-	} else if (wait->job_count > 0 && jobs->have_ended) {
+		result.over_ns = message->sent_ns;
+	} else if (wait->job_count > 0 && jobs->have_ended && !are_jobs_late) {
 		result.verdict = DTSS_VERDICT_JOBS_ENDED;
+		result.over_ns = jobs_ended_ns;
 	} else if (has_expired) {
 		result.verdict = DTSS_VERDICT_TIMED_OUT;
+		result.over_ns = wait_expired_ns(now, stored);
 	}
 	return result;
 }
@@ -168,6 +179,7 @@ static void wait_make_pending(const struct dtss_sched *s, struct dtss_time now, 
 	stored->epoch = s->epoch;
 	stored->fence = fence;
 	stored->satisfied = 0;
+	stored->jobs_ended_ns = 0;
 	stored->recheck_ms = recheck_ms < DTSS_DURATION_MS_MAX ? recheck_ms : DTSS_DURATION_MS_MAX;
 }
 
@@ -216,16 +228,6 @@ int mail_wait(struct dtss_sched *s, struct dtss_time now, const struct dtss_wait
 	if (!error && ret_result->verdict != DTSS_VERDICT_JOBS_ENDED)
 		s->answer_seq = box.seq;
 	return error;
-}
-
-int64_t mail_wait_deadline_ns(const struct dtss_sched *s, const struct dtss_wait *wait)
-{
-	const struct mail_wait *stored;
-	struct mailbox box;
-
-	mailbox_read(s, mail_first(s, wait->task), &box);
-	stored = mailbox_find_wait(&box, wait->step);
-	return stored ? (int64_t)((uint64_t)stored->since_ns + stored->timeout_ms * NS_PER_MS) : 0;
 }
 
 int mail_recorded(struct dtss_sched *s, dtss_task_id id, uint64_t fence, const struct dtss_step_record *record)

@@ -21,6 +21,7 @@ static size_t mailbox_encode(const struct mailbox *box, void *buf, size_t cap)
 		wire_put_string(&out, wait->step);
 		wire_put_string(&out, wait->message_name);
 		wire_put64(&out, (uint64_t)wait->since_ns);
+		wire_put64(&out, (uint64_t)wait->jobs_ended_ns);
 #define X(member) wire_put64(&out, wait->member);
 		MAILBOX_WAIT_NUMBERS(X)
 #undef X
@@ -46,6 +47,7 @@ static int mailbox_decode(const void *data, size_t len, struct mailbox *box)
 		wait->step = wire_get_string(&in, DTSS_NAME_LEN_MAX);
 		wait->message_name = wire_get_optional(&in, DTSS_MESSAGE_NAME_LEN_MAX);
 		wait->since_ns = (int64_t)wire_get64(&in);
+		wait->jobs_ended_ns = (int64_t)wire_get64(&in);
 #define X(member) wait->member = wire_get64(&in);
 		MAILBOX_WAIT_NUMBERS(X)
 #undef X

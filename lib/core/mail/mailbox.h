@@ -28,6 +28,7 @@ struct mail_wait {
 	uint64_t fence;           /* of the last run that was told to suspend for it, or 0 */
 	/* Not 0: it has been satisfied since then. For messages, the number of the last one that came before the deadline. */
 	uint64_t satisfied;
+	int64_t jobs_ended_ns; /* wall clock: when the end of its jobs has satisfied it, or 0 */
 };
 
 /* A decoded head. Its strings point into the stored value, so they are valid until the mailbox changes. */

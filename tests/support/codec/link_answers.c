@@ -189,7 +189,7 @@ static const struct dtss_workflow workflow = { sizeof workflow, "etl",  "tasks: 
 static const struct dtss_run_page run_page = { sizeof run_page,    runs,      1,    SAMPLE_NS, 42, 5,
 					       0xfedcba9876543210, &workflow, NULL, 0 };
 
-static const struct dtss_wait_result verdict = { sizeof verdict, DTSS_VERDICT_MESSAGE, 0, 4, "true", 4 };
+static const struct dtss_wait_result verdict = { sizeof verdict, DTSS_VERDICT_MESSAGE, 0, 4, "true", 4, 1700 };
 static const dtss_task_id awaited[] = { { 51 }, { 52 } };
 static const struct dtss_pending_wait pending[] = { { "#receive/go#1", "go", NULL, 0, SAMPLE_NS, SAMPLE_NS + 1 },
 						    { "#jobs/0#1", NULL, awaited, 2, SAMPLE_NS, 0 } };

@@ -20,9 +20,9 @@ int node_engine_submission(struct dtss_node *n, struct dtss_time now, const stru
 int node_engine_mail_remove(struct dtss_node *n, struct dtss_time now, uint64_t first);
 
 /* --- wait.c --- */
-/* Decides a wait that has passed mail_wait_check(), and answers r. */
+/* Decides a wait that has passed mail_wait_check(), and answers r. finished_ns: the latest known end of its jobs, or 0. */
 void node_wait_decide(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct dtss_wait *wait,
-		      const struct mail_jobs_state *jobs);
+		      const struct mail_jobs_state *jobs, int64_t finished_ns);
 /* These step records of a live attempt have become durable. A failure leaves the cleanup to a later WAIT. */
 void node_mail_recorded(struct dtss_node *n, struct dtss_time now, dtss_task_id id, uint64_t fence, const void *records,
 			size_t len);

@@ -12,7 +12,7 @@ static void wait_decide_again(struct dtss_node *n, struct dtss_time now, struct 
 			      const struct dtss_store_done *done)
 {
 	(void)done;
-	node_wait_decide(n, now, r, OP_RECEIVE(r), &(struct mail_jobs_state){ 0 });
+	node_wait_decide(n, now, r, OP_RECEIVE(r), &(struct mail_jobs_state){ 0 }, 0);
 }
 
 /* A wait for a message has expired, but an outbox may have a message from before its deadline. Returns 1 if it has taken r. */
@@ -42,7 +42,7 @@ static int wait_await_outboxes(struct dtss_node *n, struct dtss_time now, struct
 }
 
 void node_wait_decide(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct dtss_wait *wait,
-		      const struct mail_jobs_state *jobs)
+		      const struct mail_jobs_state *jobs, int64_t finished_ns)
 {
 	struct dtss_wait_result *result = keep_take(&r->keep, sizeof *result);
 	struct streams_view streams;
@@ -53,8 +53,10 @@ void node_wait_decide(struct dtss_node *n, struct dtss_time now, struct node_req
 	if (rc == 0)
 		rc = node_engine_wait(n, now, wait, jobs, result);
 	if (rc == 0 && result->verdict == DTSS_VERDICT_TIMED_OUT && wait->message_name != NULL &&
-	    wait_await_outboxes(n, now, r, wait, mail_wait_deadline_ns(n->sched, wait)))
+	    wait_await_outboxes(n, now, r, wait, result->over_ns))
 		return;
+	if (rc == 0 && result->verdict == DTSS_VERDICT_JOBS_ENDED && result->over_ns == 0)
+		result->over_ns = finished_ns != 0 ? finished_ns : now.wall_ns;
 	if (rc == 0 && result->value != NULL)
 		result->value = result->value_len > 0 ? keep_bytes(&r->keep, result->value, result->value_len) : "";
 	r->answer.u.wait = result;
@@ -83,7 +85,7 @@ void node_op_wait(struct dtss_node *n, struct dtss_time now, struct node_request
 	if (wait.job_count > 0)
 		node_wait_jobs(n, now, r, &wait);
 	else
-		node_wait_decide(n, now, r, &wait, &(struct mail_jobs_state){ 0 });
+		node_wait_decide(n, now, r, &wait, &(struct mail_jobs_state){ 0 }, 0);
 }
 
 void node_mail_recorded(struct dtss_node *n, struct dtss_time now, dtss_task_id id, uint64_t fence, const void *records,

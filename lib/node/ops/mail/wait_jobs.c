@@ -30,6 +30,7 @@ struct node_wait_jobs {
 	struct node_remote_read remote;
 	int is_readable; /* of the task that was read from another cell, like its state */
 	uint32_t state;
+	int64_t finished_ns; /* the latest end among the tasks that this request has read */
 };
 
 static int jobs_is_remote(const struct dtss_node *n, dtss_task_id id)
@@ -58,6 +59,12 @@ static void jobs_refuse_unknown(struct dtss_node *n, struct node_request *r, siz
 }
 
 /* ---- the verdict ---- */
+
+static void jobs_note_end(struct node_wait_jobs *w, const struct dtss_task_view *task)
+{
+	if (task->finished_ns > w->finished_ns)
+		w->finished_ns = task->finished_ns;
+}
 
 static uint64_t jobs_poll_ms(const struct node_wait_jobs *w, struct dtss_time now)
 {
@@ -90,7 +97,7 @@ static void jobs_decide(struct dtss_node *n, struct dtss_time now, struct node_r
 	}
 	state.recheck_ms = must_poll ? jobs_poll_ms(w, now) : 0;
 	mail_jobs_note_polled(n->sched, &w->wait, jobs_polled_index(w));
-	node_wait_decide(n, now, r, &w->wait, &state);
+	node_wait_decide(n, now, r, &w->wait, &state, w->finished_ns);
 }
 
 /* ---- the jobs of other cells ---- */
@@ -113,6 +120,7 @@ static void jobs_visit_remote(struct node_request *r, const struct dtss_task_vie
 {
 	OP_WAIT(r)->is_readable = jobs_may_read(r, task);
 	OP_WAIT(r)->state = task->state;
+	jobs_note_end(OP_WAIT(r), task);
 }
 
 /* The outage of a cell only prolongs the wait. */
@@ -144,11 +152,13 @@ static int jobs_take(struct node_request *r, const struct dtss_task_view *task, 
 		return DTSS_E_INVALID;
 	if (task != NULL && !jobs_may_read(r, task))
 		return DTSS_E_DENIED;
+	if (task != NULL)
+		jobs_note_end(w, task);
 	w->jobs[w->at].v = first;
 	return 0;
 }
 
-/* Returns 1 if only the store can have the job. Admins and operators may read every task, which saves decoding it. */
+/* Returns 1 if only the store can have the job. Admins and operators may read all, which saves decoding an unfinished task. */
 static int jobs_check_in_engine(struct dtss_node *n, struct node_request *r)
 {
 	const dtss_task_id id = OP_WAIT(r)->jobs[OP_WAIT(r)->at], array = array_of_uncreated(n->sched, id);
@@ -158,7 +168,7 @@ static int jobs_check_in_engine(struct dtss_node *n, struct node_request *r)
 
 	if (first == 0)
 		return 1;
-	if (access_manages(r->principal))
+	if (access_manages(r->principal) && mail_job_unfinished(n->sched, first) != 0)
 		return jobs_take(r, NULL, first);
 	rc = dtss_sched_task_get(n->sched, array.v != 0 ? array : id, &task);
 	if (rc == DTSS_E_NOT_FOUND)

@@ -364,6 +364,7 @@ static const char *const but[] = {
 	"AuditGap.until",
 	"WaitVerdict.conflict",       /* see story/cli_deadlock */
 	"UnreadMessage.value_base64", /* Only a link can send such a value. */
+	"LeaseVerdict.value_base64",  /* likewise */
 	"AddressedMessage.ref",       /* see story/cli_send */
 	"Failure.indices",            /* these eight: see story/http_summary */
 	"GraphNode.after",
@@ -658,6 +659,8 @@ static void call_lease_steps(struct described *d, struct http_reply *reply, cons
 		  "{\"name\":\"c\",\"kind\":\"error\",\"error\":\"e\",\"error_type\":\"E\"},"
 		  "{\"name\":\"d\",\"kind\":\"send\",\"message_name\":\"m\",\"jobs\":[1]}]}" },
 		{ "POST", "wait", "{\"step\":\"e\",\"message_name\":\"m\",\"jobs\":[],\"timeout_ms\":0}" },
+		{ "POST", "wait", "{\"step\":\"sent\",\"message_name\":\"sent\",\"peek\":true}" },
+		{ "POST", "wait", "{\"step\":\"sent\",\"message_name\":\"sent\"}" },
 		{ "POST", "wait", "{\"step\":\"f\",\"timeout_ms\":1}" },
 		{ "GET", "steps?from=0", NULL },
 		{ "POST", "suspend", "{\"report_retry\":true}" },
@@ -666,6 +669,8 @@ static void call_lease_steps(struct described *d, struct http_reply *reply, cons
 	char path[256];
 
 	http_post(reply, run, TASKS, JOB "}");
+	snprintf(path, sizeof path, TASKS "/%d/messages", (int)http_int(reply, "id"));
+	http_post(reply, run, path, "{\"name\":\"sent\",\"value\":1}");
 	described_call(d, reply, run, "POST", LEASES, asking);
 	for (size_t i = 0, len = (size_t)snprintf(path, sizeof path, LEASES "/%s/", http_text(reply, "leases.0.lease"));
 	     i < sizeof calls / sizeof calls[0]; i++) {

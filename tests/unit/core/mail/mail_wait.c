@@ -253,6 +253,39 @@ START_TEST(a_wait_for_jobs_ends_when_it_is_satisfied)
 }
 END_TEST
 
+START_TEST(a_verdict_says_when_the_wait_was_over)
+{
+	const int64_t since_ns = e.now.wall_ns;
+
+	ck_assert_int_eq(sleep_for("nap", 3 * SECOND), DTSS_VERDICT_SUSPEND);
+	ck_assert_int_eq(result.over_ns, 0);
+	engine_pass(&e, SECOND);
+	send_text("go", "1");
+	engine_pass(&e, 4 * SECOND);
+	ck_assert_int_eq(sleep_for("nap", 3 * SECOND), DTSS_VERDICT_TIMED_OUT);
+	ck_assert_int_eq(result.over_ns - since_ns, 3 * SECOND * NS_PER_MS);
+	ck_assert_int_eq(receive("first", "go", 0, FOREVER), DTSS_VERDICT_MESSAGE);
+	ck_assert_int_eq(result.over_ns - since_ns, SECOND * NS_PER_MS);
+}
+END_TEST
+
+START_TEST(only_jobs_that_end_before_the_deadline_win)
+{
+	const dtss_task_id other = engine_task(&e, "other");
+	const struct dtss_wait wait = { .step = "jobs", .jobs = &other, .job_count = 1 };
+	const int64_t since_ns = e.now.wall_ns;
+
+	ck_assert_int_eq(wait_with(wait, 3 * SECOND, (struct mail_jobs_state){ 0 }), DTSS_VERDICT_SUSPEND);
+	engine_pass(&e, _i ? 4 * SECOND : SECOND);
+	ck_assert_int_eq(dtss_sched_cancel(e.s, e.now, other, &(int){ 0 }), 0);
+	engine_pump(&e);
+	engine_pass(&e, 3 * SECOND);
+	ck_assert_int_eq(wait_with(wait, 3 * SECOND, (struct mail_jobs_state){ .have_ended = 1 }),
+			 _i ? DTSS_VERDICT_TIMED_OUT : DTSS_VERDICT_JOBS_ENDED);
+	ck_assert_int_eq(result.over_ns - since_ns, (_i ? 3 : 1) * SECOND * NS_PER_MS);
+}
+END_TEST
+
 START_TEST(a_suspension_is_no_requeue)
 {
 	const struct dtss_task_spec spec = { .size = sizeof spec, .no_requeue = 1, .start_deadline_ms = 10 * SECOND };
@@ -338,6 +371,8 @@ Suite *suite_unit_mail_wait(void)
 	tcase_add_loop_test(tcase, a_wait_of_an_earlier_run_resumes_nothing, 0, 2);
 	tcase_add_test(tcase, each_run_may_have_64_pending_waits);
 	tcase_add_loop_test(tcase, a_wait_for_jobs_ends_when_it_is_satisfied, 0, MAIL_HANDOVERS);
+	tcase_add_test(tcase, a_verdict_says_when_the_wait_was_over);
+	tcase_add_loop_test(tcase, only_jobs_that_end_before_the_deadline_win, 0, 2);
 	tcase_add_test(tcase, a_suspension_is_no_requeue);
 	tcase_add_test(tcase, an_explanation_rounds_the_time_that_is_left);
 	tcase_add_test(tcase, a_command_gets_no_message);
