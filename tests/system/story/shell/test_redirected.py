@@ -24,6 +24,7 @@ class Site(Scheduler):
         cleanup.env = {**cleanup.env, "DTSS_URL": self.url, "XDG_STATE_HOME": str(Path("state").resolve()),
                        "PATH": f"{cleanup.build}:{cleanup.env['PATH']}"}
         self.worker = self.start_worker()
+        until(lambda: self.call("/workers")["workers"], "the agent has registered")
 
     def start_worker(self) -> Process:
         return self.agent("w", "--slots", 4, "--grace", 1, "--secrets-dir", Path("secrets").resolve())
