@@ -13,7 +13,7 @@ Suite *suite_unit_postgres_upgrade(void);
 #define SIGNATURE "oid::regprocedure || pg_get_function_result(oid)"
 #define VERSIONS "SELECT md5(string_agg(xmin::text, '' ORDER BY oid)) " FUNCTIONS
 #define DEFINITIONS                                                                                                    \
-	"SELECT (SELECT md5(string_agg(pg_get_functiondef(oid), '' ORDER BY proname)) " FUNCTIONS ")"                  \
+	"SELECT (SELECT md5(string_agg(pg_get_functiondef(oid), '' ORDER BY oid::regprocedure::text)) " FUNCTIONS ")"  \
 	" || (SELECT md5(string_agg(relname || relreplident::text || relnatts, '' ORDER BY relname))"                  \
 	" FROM pg_class WHERE relnamespace = 'dtss'::regnamespace)"
 
