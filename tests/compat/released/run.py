@@ -142,7 +142,8 @@ def compile_go(directory: Path, tags: str, program: Path) -> None:
             raise Broken(f"{directory}: the tests do not compile\n{output}")
         previous = output
         for name, number, error in re.findall(r"^\./(\w+_test\.go):(\d+):\d+: (.*)", output, re.M):
-            disable(directory / name, int(number), error)
+            if error != "too many errors":  # The compiler prints this in place of an error that it leaves out.
+                disable(directory / name, int(number), error)
 
 
 def run_go(suite: str, name: str, program: Path, directory: Path) -> list[Outcome]:
