@@ -88,7 +88,8 @@ static void job_advise_retry(struct hub_job *job, struct dtss_attempt_facts *fac
 	while (len > 0 && (message[len] & 0xc0) == 0x80) /* inside a character of UTF-8 */
 		len--;
 	(void)snprintf(advised, sizeof advised, "%.*s; retry job %" PRIu64 " before this one", len, message, awaited);
-	facts->message = strcpy(job->halt_message, advised);
+	(void)snprintf(job->halt_message, sizeof job->halt_message, "%s", advised);
+	facts->message = job->halt_message;
 }
 
 /* Applies the rules of steps and waits to the handler's decision. */

@@ -10,7 +10,7 @@
 #define CHILDREN_HEAD_LEN 20
 #define CHILDREN_BYTES_MAX (DTSS_VALUE_BYTES_MAX / 2) /* The rest is for submissions that are under way. */
 /* Any owner may name the job as its submitter, so one tag must leave room for the largest submission of another. */
-#define CHILDREN_TAG_BYTES_MAX (CHILDREN_BYTES_MAX / 4 * 3)
+#define CHILDREN_TAG_BYTES_MAX ((size_t)CHILDREN_BYTES_MAX / 4 * 3)
 
 struct children_entry {
 	uint64_t step, tag;

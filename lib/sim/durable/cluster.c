@@ -4,7 +4,7 @@
 #define CLUSTER_SHARE 3 /* One run in so many has durable jobs. */
 #define CLUSTER_FAULT_TICKS 300
 #define CLUSTER_TAIL_TICKS 4000 /* Every job must have finished this long after the faults. */
-#define CLUSTER_LEASE_MS 2000
+#define CLUSTER_LEASE_MS UINT64_C(2000)
 #define CLUSTER_FREEZE_TICKS_MAX 80 /* two leases */
 #define CLUSTER_STORE_FAULT_TICKS_MAX 6
 

@@ -205,6 +205,7 @@ static void strict_steps()
 	jobs.join();
 }
 
+/* NOLINTNEXTLINE(bugprone-exception-escape): only a durable handler gets dtss::suspended. */
 int main(int argc, char **argv)
 {
 	const std::string address = argv[argc - 1];

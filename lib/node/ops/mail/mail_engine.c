@@ -35,7 +35,8 @@ int node_engine_wait(struct dtss_node *n, struct dtss_time now, const struct dts
 int node_engine_send(struct dtss_node *n, struct dtss_time now, const struct dtss_send *send)
 {
 	const int rc = mail_send(n->sched, now, send);
-	const size_t bytes = 2 * 8 + mail_text_bytes(send->name) + mail_text_bytes(send->key) + 4 + send->value_len;
+	const size_t bytes =
+		2 * sizeof(uint64_t) + mail_text_bytes(send->name) + mail_text_bytes(send->key) + 4 + send->value_len;
 	struct wire_out out;
 
 	if (rc != 0 || !node_trace_call(n, &out, TRACE_SEND, 0, now, rc, bytes))

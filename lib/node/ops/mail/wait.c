@@ -26,7 +26,8 @@ static int wait_await_outboxes(struct dtss_node *n, struct dtss_time now, struct
 	if (!node_outboxes_lag(n, now, needed_ns))
 		return 0;
 	if (OP_RECEIVE(r) != NULL) {
-		node_answer_error(n, r, DTSS_E_BUSY, "outboxes", "to have read them up to the deadline of the wait");
+		node_answer_error(n, r, DTSS_E_BUSY, "outboxes",
+				  "outboxes that were read up to the deadline of the wait");
 		return 1;
 	}
 	OP_RECEIVE(r) = copy = keep_bytes(&r->keep, wait, sizeof *wait);
