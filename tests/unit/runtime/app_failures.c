@@ -131,7 +131,7 @@ START_TEST(a_failed_disk_is_reported_at_once_and_by_the_close)
 	EVENTUALLY(strstr(app_logged(), "this app cannot run jobs") != NULL);
 	RETURNS(dtss_app_submit(app, "job", NULL, 0, NULL, NULL), DTSS_E_IO, ""); /* It waits for the reporting turn. */
 	RETURNS(dtss_app_next_event(app, &event), 0, "");
-	RETURNS(dtss_app_close(app, 0), DTSS_E_IO, "store failed");
+	RETURNS(dtss_app_close(app, APP_WAIT_MS), DTSS_E_IO, "store failed");
 	app = NULL;
 }
 END_TEST
