@@ -13,7 +13,7 @@ import (
 	"time"
 )
 
-// If the scheduler uses tokens, a row is sent as the owner dtss:outbox, whoever has written it. A key then names that owner's
+// If the scheduler uses tokens, a row is sent as the owner dtss:outbox, no matter who wrote it. A key then names that owner's
 // job, and any other owner's job is refused only after the commit.
 const (
 	outboxOwner = "dtss:outbox"

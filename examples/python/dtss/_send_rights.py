@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: MIT
 """
 Checks the recipient of a send in a transaction. If the scheduler uses tokens, the row is sent as the owner dtss:outbox,
-whoever has written it. A key then names that owner's job, and any other owner's job is refused only after the commit.
+no matter who wrote it. A key then names that owner's job, and any other owner's job is refused only after the commit.
 """
 from __future__ import annotations
 
