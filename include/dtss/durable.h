@@ -46,9 +46,14 @@ enum dtss_verdict {
 
 /* What an assignment says about the steps of the task's earlier attempts. */
 enum dtss_steps_history {
-	DTSS_HISTORY_COPY = 0,     /* Read them. The attempt's own stream starts at offset 0, with a copy of them. */
-	DTSS_HISTORY_NONE = 1,     /* There are none, so they need not be read. */
-	DTSS_HISTORY_CONTINUED = 2 /* Read them, and append after them. The scheduler makes any copy that is needed. */
+	DTSS_HISTORY_COPY = 0,      /* Read them. The attempt's own stream starts at offset 0, with a copy of them. */
+	DTSS_HISTORY_NONE = 1,      /* There are none, so they need not be read. */
+	DTSS_HISTORY_CONTINUED = 2, /* Read them, and append after them. The scheduler makes any copy that is needed. */
+	/*
+	 * Like CONTINUED, and the last run was suspended. Its log and values are stored, so this run writes none until it
+	 * reaches a step or a wait that has no record.
+	 */
+	DTSS_HISTORY_RESUMED = 3
 };
 
 /* One record in a stream of steps. A field that its kind does not use is 0 or NULL. */
@@ -135,6 +140,27 @@ struct dtss_mailbox {
 	size_t wait_count;
 	const struct dtss_unread_message *messages;
 	size_t message_count;
+};
+
+/* DTSS_REQUEST_VALUES: reads the values that a job has emitted. The cursor is attempt and offset; both are 0 at first. */
+struct dtss_values_read {
+	size_t size;
+	dtss_task_id task;
+	uint64_t offset;
+	uint32_t attempt;
+	uint32_t wait_ms; /* how long to wait if there is nothing to report; at most DTSS_VALUES_WAIT_MS_MAX */
+};
+
+/* The values of one attempt. The cursor of a value is attempt, and offset plus the length of data up to its newline. */
+struct dtss_values_page {
+	size_t size;
+	uint64_t offset; /* of data */
+	uint32_t attempt;
+	uint32_t has_restarted; /* 1: the attempt at the request's cursor has failed, and this one starts over */
+	uint32_t has_ended;     /* 1: the task has finished, and no value follows data */
+	uint32_t state;         /* enum dtss_task_state */
+	const char *data;       /* whole lines, each with one JSON value */
+	size_t len;
 };
 
 #ifdef __cplusplus

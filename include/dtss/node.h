@@ -285,6 +285,7 @@ struct dtss_request {
 		const struct dtss_usage_query *usage;
 		const struct dtss_wait *wait;
 		const struct dtss_send *send;
+		const struct dtss_values_read *values;
 		const struct dtss_queue_settings *queue_settings;
 		const struct dtss_limit_settings *limit_settings;
 		const struct dtss_limit_query *limit_query;
@@ -416,6 +417,7 @@ struct dtss_answer {
 		const struct dtss_wait_result *wait;
 		struct dtss_send_result send;
 		const struct dtss_mailbox *mailbox;
+		const struct dtss_values_page *values;
 		struct {
 			const struct dtss_limit_view *const *views; /* sorted by key, then by owner */
 			size_t count;

@@ -59,7 +59,8 @@
 	X(DTSS_REASON_SUSPENDED, 92, "suspended", "suspended")                                                         \
 	X(DTSS_REASON_SLEEPING, 93, "sleeping", "sleeping")                                                            \
 	X(DTSS_REASON_AWAITING_MESSAGE, 94, "awaiting_message", "waiting for a message")                               \
-	X(DTSS_REASON_AWAITING_JOBS, 95, "awaiting_jobs", "waiting for other jobs")
+	X(DTSS_REASON_AWAITING_JOBS, 95, "awaiting_jobs", "waiting for other jobs")                                    \
+	X(DTSS_REASON_PARENT_CANCELLED, 96, "parent_cancelled", "cancelled with the job that started it")
 
 /* The reasons for errors have values from 200. */
 #define DTSS_ERROR_REASON_MAP(X)                                                                                       \

@@ -220,7 +220,8 @@ enum dtss_log_stream {
 	DTSS_LOG_STDOUT_REST = 5, /* the end of a stream whose middle is left out, behind a line that says how much */
 	DTSS_LOG_STDERR_REST = 6,
 	DTSS_LOG_RESULT = 7, /* what an attempt leaves for others: in one piece, and kept as long as its task */
-	DTSS_LOG_STEPS = 8   /* what need not be done again, kept likewise: as dtss_step_record_encode() */
+	DTSS_LOG_STEPS = 8,  /* what need not be done again, kept likewise: as dtss_step_record_encode() */
+	DTSS_LOG_VALUES = 10 /* the values that a job has emitted, as JSON with one value on each line */
 };
 /* An append to this stream replaces the attempt's progress; see dtss_node_progress(3). It never reaches a store. */
 #define DTSS_LOG_PROGRESS 9
@@ -272,6 +273,9 @@ struct dtss_task_query {
 	const char *error;    /* the task's error message contains this text; ASCII case is ignored */
 	const char *arg;      /* VALUE or NAME=VALUE: the task has this argument */
 	uint64_t fingerprint; /* that of the task's error */
+	/* See dtss_durable(7). After a retry, an ID stands for every try of that job. A store is asked without these two. */
+	dtss_task_id parent;   /* only the attached children of this job */
+	dtss_task_id ancestor; /* only its attached descendants, at any depth */
 };
 
 /* A finished task, in few words. */

@@ -246,7 +246,7 @@ int hub_journal_open(struct hub *hub, uint64_t task, uint64_t fence, uint32_t hi
 		hub_journal_close(journal);
 		return rc;
 	}
-	if (history == DTSS_HISTORY_CONTINUED) {
+	if (history >= DTSS_HISTORY_CONTINUED) {
 		journal->stored = journal->count;
 		journal->offset = journal->len;
 	}

@@ -265,7 +265,7 @@ class Attempt:
 
     def _has_expired(self) -> bool:
         """Whether the job is starting for the first time, and later than expires= allows."""
-        is_resumed = self._task._is_durable and self._work.history == c.DTSS_HISTORY_CONTINUED
+        is_resumed = self._task._is_durable and self._work.history >= c.DTSS_HISTORY_CONTINUED
         is_late = bool(self._expires) and datetime.fromisoformat(self._expires).timestamp() <= time.time()
         return is_late and not is_resumed and self._is_first_run()
 

@@ -86,7 +86,7 @@ class Output:
             stream.memory[:length] = bytes(length)
 
     def send_if_due(self) -> None:
-        may_store = self.work.history == c.DTSS_HISTORY_CONTINUED or self.work.attempt <= LIVE_ATTEMPTS_MAX
+        may_store = self.work.history >= c.DTSS_HISTORY_CONTINUED or self.work.attempt <= LIVE_ATTEMPTS_MAX
         if time.monotonic() >= self.due and may_store:
             self.due = time.monotonic() + SEND_S
             self._send()

@@ -34,7 +34,7 @@ static void node_action_send(struct dtss_node *n, const struct dtss_action *acti
 
 	if (message.type == DTSS_MESSAGE_ASSIGN) {
 		/* compat 0.9: a leader of that release, which could take over during the attempt, copies no steps. */
-		if (DTSS_ASSIGN_HISTORY(&message.u.assign) == DTSS_HISTORY_CONTINUED &&
+		if (DTSS_ASSIGN_HISTORY(&message.u.assign) >= DTSS_HISTORY_CONTINUED &&
 		    dtss_node_cluster_release(n) == GATE_LAST_RELEASE)
 			DTSS_ASSIGN_HISTORY(&message.u.assign) = DTSS_HISTORY_COPY;
 		message.u.assign.token = n->hooks->token(n, &message.u.assign, token);

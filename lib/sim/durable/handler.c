@@ -319,7 +319,7 @@ static void handler_got_steps(struct durable *d, struct durable_run *run, const 
 	run->stream.len = answer->u.log.len;
 	if (run->stream.len > 0)
 		memcpy(run->stream.bytes, answer->u.log.data, run->stream.len);
-	if (run->history == DTSS_HISTORY_CONTINUED) {
+	if (run->history >= DTSS_HISTORY_CONTINUED) {
 		SOMETIMES(d->sim, SIM_PROBE_STEPS_CONTINUED);
 		run->stored_len = run->stream.len;
 	}
