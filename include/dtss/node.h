@@ -172,7 +172,8 @@ enum dtss_request_type {
 	DTSS_REQUEST_DESCRIBE_WORKER = 44, /* u.description */
 	DTSS_REQUEST_WAIT = 45,            /* u.wait */
 	DTSS_REQUEST_SEND = 46,            /* u.send */
-	DTSS_REQUEST_MAILBOX = 47          /* u.task; the response is u.mailbox */
+	DTSS_REQUEST_MAILBOX = 47,         /* u.task; the response is u.mailbox */
+	DTSS_REQUEST_VALUES = 48           /* u.values; the response is u.values */
 };
 
 enum dtss_many_flag {

@@ -172,8 +172,12 @@ static void message_get_assign(struct wire_in *in, struct dtss_message_assign *a
 	assign->spec_len = wire_get_count(in, DTSS_SPEC_BYTES_MAX, 1);
 	assign->spec = wire_take(in, assign->spec_len);
 	news = wire_get_news(in, ASSIGN_NEWS_TOKEN | ASSIGN_NEWS_ALTERNATIVE | ASSIGN_NEWS_NO_STEPS |
-					 ASSIGN_NEWS_CONTINUED);
+					 ASSIGN_NEWS_CONTINUED | ASSIGN_NEWS_RESUMED);
 	DTSS_ASSIGN_HISTORY(assign) = news & ASSIGN_NEWS_CONTINUED ? DTSS_HISTORY_CONTINUED : DTSS_HISTORY_COPY;
+	if (news & ASSIGN_NEWS_RESUMED) {
+		in->failed |= DTSS_ASSIGN_HISTORY(assign) != DTSS_HISTORY_CONTINUED;
+		DTSS_ASSIGN_HISTORY(assign) = DTSS_HISTORY_RESUMED;
+	}
 	if (news & ASSIGN_NEWS_NO_STEPS) {
 		in->failed |= DTSS_ASSIGN_HISTORY(assign) != DTSS_HISTORY_COPY;
 		DTSS_ASSIGN_HISTORY(assign) = DTSS_HISTORY_NONE;

@@ -126,7 +126,8 @@ static void message_put_assign(struct wire_out *out, const struct dtss_message_a
 	wire_put_bytes(out, assign->spec, assign->spec_len);
 	wire_put_news(out, (has_token ? ASSIGN_NEWS_TOKEN : 0) |
 				   (DTSS_ASSIGN_HISTORY(assign) == DTSS_HISTORY_NONE ? ASSIGN_NEWS_NO_STEPS : 0) |
-				   (DTSS_ASSIGN_HISTORY(assign) == DTSS_HISTORY_CONTINUED ? ASSIGN_NEWS_CONTINUED : 0) |
+				   (DTSS_ASSIGN_HISTORY(assign) >= DTSS_HISTORY_CONTINUED ? ASSIGN_NEWS_CONTINUED : 0) |
+				   (DTSS_ASSIGN_HISTORY(assign) == DTSS_HISTORY_RESUMED ? ASSIGN_NEWS_RESUMED : 0) |
 				   (assign->has_alternative == 1 ? ASSIGN_NEWS_ALTERNATIVE : 0));
 	if (!has_token)
 		return;

@@ -20,8 +20,8 @@
  *      handler                             the function that executes it (node/ops/ops.h)
  *
  * A row with a missing column does not compile, and neither does an enum dtss_request_type without a row. A body that names a
- * task has the ID as its first member, so that admission and routing can read it as u.task. The bodies of WAIT and SEND are
- * pointers, and have functions of their own for both. See dtss_hacking(7).
+ * task has the ID as its first member, so that admission and routing can read it as u.task. The bodies of WAIT, SEND and VALUES
+ * are pointers, and have functions of their own for both. See dtss_hacking(7).
  */
 /* clang-format off */
 #define REQUEST_TYPES(X) \
@@ -73,6 +73,9 @@
 	X(LOG_READ, REQUEST_QUERY, ENCODING(log_read, any, log), \
 	  ACCESS(EVERYONE, "for this request", LOG_READ, ALL), NO_AUDIT, \
 	  ROUTE(route_task), node_op_log_read) \
+	X(VALUES, REQUEST_QUERY, ENCODING(values, values, values), \
+	  ACCESS(EVERYONE, "for this request", ROLE, ALL), NO_AUDIT, \
+	  ROUTE(route_values), node_op_values) \
 	X(EVENTS, REQUEST_QUERY, ENCODING(events, any, events), \
 	  ACCESS(EVERYONE, "for this request", ROLE, ALL), NO_AUDIT, \
 	  ROUTE(route_local), node_op_events) \

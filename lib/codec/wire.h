@@ -93,9 +93,10 @@ enum agent_news { AGENT_NEWS_EXTENDED = 1 };  /* two numbers for each attempt */
 enum attempt_news { ATTEMPT_NEWS_LEASE = 1 }; /* Release 0.6 rejects it, and so cannot reassign the task too early. */
 enum assign_news {
 	ASSIGN_NEWS_TOKEN = 1,
-	ASSIGN_NEWS_ALTERNATIVE = 2, /* a flag without a field, like the next two */
+	ASSIGN_NEWS_ALTERNATIVE = 2, /* a flag without a field, like the next three */
 	ASSIGN_NEWS_NO_STEPS = 4,
-	ASSIGN_NEWS_CONTINUED = 8
+	ASSIGN_NEWS_CONTINUED = 8,
+	ASSIGN_NEWS_RESUMED = 16 /* only together with CONTINUED */
 };
 enum token_news { TOKEN_NEWS_OWNER = 1 };
 enum request_news {

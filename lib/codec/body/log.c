@@ -3,7 +3,21 @@
 #include "codec/parts.h"
 #include "codec/record.h"
 
-/* The requests for logs and events. */
+/* The requests for logs, emitted values and events. */
+
+#define LOG_FIELDS_VALUES_READ(X)                                                                                      \
+	X(U64, task.v, 0)                                                                                              \
+	X(U32, attempt, 0)                                                                                             \
+	X(U64, offset, 0)                                                                                              \
+	X(U32, wait_ms, 0)
+
+/* The data follows. */
+#define LOG_FIELDS_VALUES_PAGE(X)                                                                                      \
+	X(U32, attempt, 0)                                                                                             \
+	X(U64, offset, 0)                                                                                              \
+	X(U8, has_restarted, 1)                                                                                        \
+	X(U8, has_ended, 1)                                                                                            \
+	X(KIND, state, DTSS_TASK_STATES - 1)
 
 int request_check_log_append(const struct dtss_request *r, struct dtss_problem *ret)
 {
@@ -76,6 +90,55 @@ void answer_get_log(struct pass *p, struct dtss_answer *a)
 	a->u.log.ended = wire_in_range(&p->in, wire_get8(&p->in), 0, 1);
 	a->u.log.len = pass_count(p, SIZE_MAX, 1);
 	a->u.log.data = wire_get_bytes(&p->in, a->u.log.len);
+}
+
+int request_check_values(const struct dtss_request *r, struct dtss_problem *ret)
+{
+	struct dtss_values_read read;
+
+	if (r->u.values == NULL || size_import(&read, sizeof read, r->u.values) < 0)
+		return problem_say(ret, DTSS_E_INVALID, "values", BODY_KNOWN_SIZE, 0);
+	return DTSS_OK;
+}
+
+void request_put_values(struct wire_out *out, const struct dtss_request *r)
+{
+	struct dtss_values_read read;
+	const struct dtss_values_read *from = &read;
+
+	(void)size_import(&read, sizeof read, r->u.values);
+	LOG_FIELDS_VALUES_READ(FIELDS_PUT)
+}
+
+void request_get_values(struct pass *p, struct dtss_request *r)
+{
+	struct dtss_values_read *read = pass_array(p, 1, sizeof *read), first;
+	struct dtss_values_read *to = read != NULL ? read : &first;
+
+	to->size = sizeof *to;
+	LOG_FIELDS_VALUES_READ(FIELDS_GET)
+	r->u.values = read;
+}
+
+void answer_put_values(struct wire_out *out, const struct dtss_answer *a)
+{
+	const struct dtss_values_page *from = a->u.values;
+
+	LOG_FIELDS_VALUES_PAGE(FIELDS_PUT)
+	wire_put32(out, (uint32_t)from->len);
+	wire_put_bytes(out, from->data, from->len);
+}
+
+void answer_get_values(struct pass *p, struct dtss_answer *a)
+{
+	struct dtss_values_page *page = pass_array(p, 1, sizeof *page), first;
+	struct dtss_values_page *to = page != NULL ? page : &first;
+
+	to->size = sizeof *to;
+	LOG_FIELDS_VALUES_PAGE(FIELDS_GET)
+	to->len = pass_count(p, DTSS_LOG_CHUNK_MAX, 1);
+	to->data = (const char *)wire_get_bytes(&p->in, to->len);
+	a->u.values = page;
 }
 
 void request_put_events(struct wire_out *out, const struct dtss_request *r)

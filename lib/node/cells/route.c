@@ -46,7 +46,15 @@ static int route_task(struct dtss_node *n, struct dtss_time now, struct node_req
 	return route_id(n, now, r, request, request->u.task);
 }
 
-/* The handlers of the next two report an invalid body. */
+/* The handlers of the next three report an invalid body. */
+static int route_values(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			const struct dtss_request *request)
+{
+	struct dtss_problem problem;
+
+	return request_check_values(request, &problem) == 0 && route_id(n, now, r, request, request->u.values->task);
+}
+
 static int route_wait(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 		      const struct dtss_request *request)
 {

@@ -196,6 +196,8 @@ static const struct dtss_pending_wait pending[] = { { "#receive/go#1", "go", NUL
 static const struct dtss_unread_message unread[] = { { 4, "stop", SAMPLE_NS, "true", 4 },
 						     { 5, "stop", SAMPLE_NS + 1, NULL, 0 } };
 static const struct dtss_mailbox mailbox = { sizeof mailbox, pending, 2, unread, 2 };
+static const struct dtss_values_page values_page = { sizeof values_page,  1ULL << 33,   3, 1, 1,
+						     DTSS_TASK_SUCCEEDED, "1\n\"a\"\n", 6 };
 
 #define ANSWER(answer_type, ...)                                                                                       \
 	[answer_type] = { .answer = { .size = sizeof(struct dtss_answer),                                              \
@@ -250,6 +252,7 @@ static const struct answer_held answers[LINK_TYPES_END] = {
 	ANSWER(DTSS_REQUEST_WAIT, .u.wait = &verdict),
 	ANSWER(DTSS_REQUEST_SEND, .u.send = { { 42 }, 1 }),
 	ANSWER(DTSS_REQUEST_MAILBOX, .u.mailbox = &mailbox),
+	ANSWER(DTSS_REQUEST_VALUES, .u.values = &values_page),
 	ANSWER(DTSS_REQUEST_RUNS, .u.runs = &run_page),
 };
 

@@ -104,6 +104,7 @@ static const struct dtss_worker_description description = {
 static const dtss_task_id awaited[] = { { 51 }, { 52 } };
 static const struct dtss_wait job_wait = { sizeof job_wait, { 42 }, 91, "#receive/go#1", "go", 3, awaited, 2, 1, 9000 };
 static const struct dtss_send message = { sizeof message, { 42 }, "order-7", "night", "go", "true", 4, "click-1", 9 };
+static const struct dtss_values_read values_read = { sizeof values_read, { 42 }, 1ULL << 33, 3, 25000 };
 
 static struct dtss_task_spec specs[2];
 static const struct dtss_request requests[LINK_TYPES_END] = {
@@ -147,6 +148,7 @@ static const struct dtss_request requests[LINK_TYPES_END] = {
 	REQUEST(DTSS_REQUEST_WAIT, .u.wait = &job_wait),
 	REQUEST(DTSS_REQUEST_SEND, .u.send = &message),
 	REQUEST(DTSS_REQUEST_MAILBOX, .u.task = { 50 }),
+	REQUEST(DTSS_REQUEST_VALUES, .u.values = &values_read),
 	REQUEST(DTSS_REQUEST_RUNS, .u.runs = &runs, .workflow = &workflow),
 };
 
@@ -191,6 +193,7 @@ int link_type_known(uint32_t type)
 	case DTSS_REQUEST_WAIT:
 	case DTSS_REQUEST_SEND:
 	case DTSS_REQUEST_MAILBOX:
+	case DTSS_REQUEST_VALUES:
 	case DTSS_REQUEST_RUNS:
 	case DTSS_REQUEST_CHECK:
 		return 1;

@@ -315,6 +315,9 @@ void link_same_request(const struct dtss_request *sample, const struct dtss_requ
 	} else if (sample->type == DTSS_REQUEST_SEND) {
 		same_send(sample->u.send, got->u.send);
 		SEEN(u.send);
+	} else if (sample->type == DTSS_REQUEST_VALUES) {
+		ck_assert_mem_eq(got->u.values, sample->u.values, sizeof *got->u.values);
+		SEEN(u.values);
 	} else if (sample->type == DTSS_REQUEST_PLACE) {
 		link_same_texts(sample->u.place.tags, got->u.place.tags, sample->u.place.tag_count);
 		SEEN(u.place.tags);

@@ -54,6 +54,16 @@ static void same_mailbox(const struct dtss_mailbox *sample, const struct dtss_ma
 	END();
 }
 
+static void same_values(const struct dtss_values_page *sample, const struct dtss_values_page *got)
+{
+	struct dtss_values_page copy;
+
+	BEGIN(got);
+	ck_assert_mem_eq(got->data, sample->data, sample->len);
+	SEEN(data);
+	END();
+}
+
 static void same_attempts(const struct dtss_attempt_view *sample, const struct dtss_attempt_view *got, size_t count)
 {
 	struct dtss_attempt_view copy;
@@ -326,6 +336,9 @@ static void same_answer(const struct dtss_answer *sample, const struct dtss_answ
 	} else if (sample->type == DTSS_REQUEST_MAILBOX) {
 		same_mailbox(sample->u.mailbox, got->u.mailbox);
 		SEEN(u.mailbox);
+	} else if (sample->type == DTSS_REQUEST_VALUES) {
+		same_values(sample->u.values, got->u.values);
+		SEEN(u.values);
 	} else if (sample->type == DTSS_REQUEST_WAIT_CHECK) {
 		TEXT(u.wait_check.conflict);
 	} else if (sample->type == DTSS_REQUEST_PLACE) {

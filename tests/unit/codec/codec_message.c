@@ -205,7 +205,7 @@ Suite *suite_unit_codec_message(void)
 	tcase_add_test(tc, an_assignment_comes_back);
 	tcase_add_test(tc, an_assignment_names_a_heartbeat);
 	tcase_add_loop_test(tc, an_assignment_has_an_alternative_with_or_without_a_token, 0, 4);
-	tcase_add_loop_test(tc, an_assignment_has_its_history, DTSS_HISTORY_COPY, DTSS_HISTORY_CONTINUED + 1);
+	tcase_add_loop_test(tc, an_assignment_has_its_history, DTSS_HISTORY_COPY, DTSS_HISTORY_RESUMED + 1);
 	tcase_add_test(tc, a_stop_comes_back);
 	tcase_add_test(tc, free_of_nothing_is_fine);
 	suite_add_tcase(suite, tc);
