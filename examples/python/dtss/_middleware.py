@@ -11,6 +11,7 @@ from typing import Any, Callable, Dict, List, Mapping, Optional, Sequence, Tuple
 from ._annotations import signature_of
 from ._exceptions import Error
 from ._options import NOTHING, Options, pairs
+from ._records import Work
 from ._safe_points import interruptible
 
 TRACE = ("traceparent", "tracestate")
@@ -52,6 +53,13 @@ def trace_context(job_headers: Optional[Mapping[str, str]]) -> Mapping[str, str]
     return dict(zip(TRACE, [parent, state] if state else [parent]))
 
 
+def common_trace(work: Work) -> Tuple[str, str]:
+    """Return a trace ID and a span ID that are the same in every run of a job. A job without a trace uses them."""
+    import hashlib
+    digest = hashlib.sha256(repr((work.task, work.name, work.queue, bytes(work.payload))).encode()).hexdigest()
+    return digest[:32], digest[-16:]
+
+
 class Hooks:
     def __init__(self) -> None:
         self.on_submit: List[Callable[[Call], Any]] = []
@@ -72,6 +80,13 @@ class Hooks:
         for name, function in functions.items():
             require_async(name, function)
         self.awaited.append(middleware)
+
+    def add_integration(self, method: str, integration: Any) -> None:
+        """Add the methods on_submit and around of an object, of whose class a queue may have only one."""
+        if any(isinstance(getattr(hook, "__self__", None), type(integration)) for hook in self.plain):
+            raise Error(f"{method}() was already called for this queue")
+        self.on_submit.append(integration.on_submit)
+        self.plain.append(integration.around)
 
     def submit(self, name: str, queue: str, args: Tuple[Any, ...], kwargs: Dict[str, Any], options: Options,
                trace: Mapping[str, str]) -> Tuple[Call, Options]:

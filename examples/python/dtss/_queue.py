@@ -31,6 +31,7 @@ from ._lifecycle import Lifecycle
 from ._limits import KEEP, LimitInfo, QueueInfo
 from ._middleware import Call, Hooks, require_async, trace_context
 from ._native import PATIENCE_S, Hub
+from ._opentelemetry import Tracing
 from ._options import Options
 from ._outbox import Outboxes
 from ._postgres import REF, REF_LABEL, Lookup, Row, Uncommitted, is_postgres
@@ -38,6 +39,7 @@ from ._replay import durable_replay, require_step
 from ._row_check import check_row
 from ._run import declare, work
 from ._send import ByKey, Send
+from ._sentry import Reporting
 from ._spec import Packed, as_json, base_spec, payload_of, use_start_times
 from ._sqlalchemy import unwrap_sqlalchemy
 from ._step_tries import Policy
@@ -365,6 +367,14 @@ class Queue:
         """Call hook(call) before each job is submitted. The hook can change call.headers, or raise an exception."""
         self._hooks.add_on_submit(hook)
         return hook
+
+    def use_opentelemetry(self, tracer_provider: Any = None) -> None:
+        """Give each run of a job a span in the trace of its submitter. Call it in both submitters and workers."""
+        self._hooks.add_integration("use_opentelemetry", Tracing(tracer_provider))
+
+    def use_sentry(self) -> None:
+        """Give each job its own Sentry scope, report its final failure, and continue the trace of its submitter."""
+        self._hooks.add_integration("use_sentry", Reporting())
 
     def every(self, when: Union[str, timedelta], **options: Any) -> _Decorator:
         """

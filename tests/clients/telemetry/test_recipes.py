@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""The OpenTelemetry and Sentry recipes of dtss_python_handlers(7), with the real SDKs and local exporters."""
+"""The OpenTelemetry and Sentry examples of dtss_python_handlers(7), with the real SDKs and local exporters."""
 import json
 import os
 import re
@@ -7,6 +7,7 @@ import subprocess
 import sys
 from pathlib import Path
 
+import dtss
 import pytest
 
 PAGE = (Path(__file__).parents[3] / "man/dtss_python_handlers.7").read_text()
@@ -18,6 +19,36 @@ def poll():
         raise dtss.Snooze(0)
 
 poll.submit()
+'''
+WORKFLOW = '''
+leaf = q.task(name="leaf")(lambda: None)
+
+@q.task(name="child")
+async def child():
+    leaf.submit()
+
+@q.task(name="flow", durable=True)
+def flow():
+    dtss.sleep(0.05)
+    child.submit().result()
+'''
+WITH_A_TRACE = "flow.submit()\n"
+WITHOUT_A_TRACE = '''
+hooks, q._hooks.on_submit = q._hooks.on_submit, []
+flow.submit()
+q._hooks.on_submit = hooks
+'''
+FAILS_IN_ANOTHER_TRACE = '''
+broken = q.task(name="broken")(lambda: 1 / 0)
+with trace.get_tracer("shop").start_as_current_span("other"):
+    broken.options(headers={"traceparent": f"00-{'a' * 32}-{'b' * 16}-01"}).submit()
+'''
+PRINTS_TRANSACTIONS = '''
+def print_transaction(self, envelope):
+    if event := envelope.get_transaction_event():
+        print(json.dumps(event))
+
+Console.capture_envelope = print_transaction
 '''
 BUFFERS_A_MESSAGE = '''
 buffered, send = [], Console.capture_envelope
@@ -83,17 +114,55 @@ def run(request, tmp_path):
 
 
 def test_a_job_continues_the_trace_of_its_submitter(run):
-    request, resize, *polls = run("OpenTelemetry")
+    request, submit, resize, *polls = run("OpenTelemetry")
     assert (request["name"], resize["name"], resize["kind"]) == ("request", "resize", "SpanKind.CONSUMER")
     assert resize["context"]["trace_id"] == request["context"]["trace_id"]
     assert resize["parent_id"] == request["context"]["span_id"]
     assert resize["attributes"]["messaging.message.id"] == "1"
-    assert [(span["parent_id"], span["status"]["status_code"]) for span in polls] == [(None, "UNSET")] * 2
+    assert (submit["name"], submit["parent_id"]) == ("submit poll", None)
+    expected = submit["context"]["span_id"], "UNSET"
+    assert [(span["parent_id"], span["status"]["status_code"]) for span in polls] == [expected] * 2
+
+
+@pytest.mark.parametrize("submit", [WITH_A_TRACE, WITHOUT_A_TRACE], ids=["traced", "untraced"])
+def test_a_trace_follows_a_workflow_through_its_waits_and_children(run, submit):
+    spans = [span for span in run("OpenTelemetry", WORKFLOW + submit) if span["name"] in ("flow", "child", "leaf")]
+    runs = [span for span in spans if span["name"] == "flow"]
+    child, leaf = (next(span for span in spans if span["name"] == name) for name in ("child", "leaf"))
+    assert len(spans) == len(runs) + 2 and len({span["context"]["trace_id"] for span in spans}) == 1
+    assert [span["attributes"].get("dtss.paused") for span in runs] == [True] * (len(runs) - 1) + [None]
+    assert len(runs) > 1 and {span["status"]["status_code"] for span in spans} == {"UNSET"}
+    assert child["parent_id"] in [span["context"]["span_id"] for span in runs]
+    assert leaf["parent_id"] == child["context"]["span_id"]
+
+
+def test_a_failure_marks_its_span_and_a_header_chooses_the_parent(run):
+    span, = [span for span in run("OpenTelemetry", FAILS_IN_ANOTHER_TRACE) if span["name"] == "broken"]
+    assert span["status"]["status_code"] == "ERROR"
+    assert (span["context"]["trace_id"], span["parent_id"]) == ("0x" + "a" * 32, "0x" + "b" * 16)
+
+
+@pytest.mark.parametrize("submit", [WITH_A_TRACE, WITHOUT_A_TRACE], ids=["traced", "untraced"])
+def test_a_sentry_trace_follows_a_workflow_and_a_wait_is_no_error(run, submit):
+    events = run("Sentry", PRINTS_TRANSACTIONS + WORKFLOW + submit, ("Console())", "Console(), traces_sample_rate=1)"))
+    events = [event for event in events if event["transaction"] != "divide"]
+    names = [event["transaction"] for event in events]
+    assert names.count("flow") > 1 and names.count("child") == names.count("leaf") == 1
+    assert len({event["contexts"]["trace"]["trace_id"] for event in events}) == 1
+    assert {event["contexts"]["trace"].get("status", "ok") for event in events} == {"ok"}
+
+
+def test_a_second_call_is_refused():
+    q = dtss.open()
+    for use in q.use_opentelemetry, q.use_sentry:
+        use()
+        with pytest.raises(dtss.Error, match="already called"):
+            use()
 
 
 def test_spans_that_wait_in_a_batch_are_exported_once(run):
     spans = run("OpenTelemetry", replace=("SimpleSpanProcessor", "BatchSpanProcessor"))
-    assert sorted(span["name"] for span in spans) == ["poll", "poll", "request", "resize"]
+    assert sorted(span["name"] for span in spans) == ["poll", "poll", "request", "resize", "submit poll"]
 
 
 def test_sentry_sends_a_message_that_waits_in_its_transport(run):
