@@ -240,6 +240,8 @@ struct dtss_submitter {
 	uint64_t detach;   /* 1: accept the submission after a cancellation or a timeout too; otherwise 0 */
 	/* The step that will record this request. The scheduler then executes it once, whichever run repeats it. NULL: none */
 	const char *step;
+	/* 1: the attempt's handler is durable, so its submission is attached to it even without a step; otherwise 0 */
+	uint64_t durable;
 };
 
 /* Borrowed for the call. */

@@ -21,6 +21,8 @@
 
 /* In reserved: a running task needs this SUBMIT in order to finish. On a link to release 0.9, it stands in for the submitter. */
 #define REQUEST_FOLLOW_UP 1
+#define REQUEST_SUBMITTER_DETACH 1 /* The flags of a submitter share one byte. */
+#define REQUEST_SUBMITTER_DURABLE 2
 #define REQUEST_SUBMITTER_RELEASE 10 /* the first release that can decode a submitter */
 /* The extension bits that carry only filters. Each is present exactly if one of its filters is set. */
 #define REQUEST_FILTER_NEWS (REQUEST_NEWS_OWNER | REQUEST_NEWS_LABELS | QUERY_NEWS_ALL)
@@ -28,7 +30,7 @@
 static inline int request_has_submitter(const struct dtss_request *r)
 {
 	return r->submitter.task.v != 0 || r->submitter.fence != 0 || r->submitter.detach != 0 ||
-	       r->submitter.step != NULL;
+	       r->submitter.step != NULL || r->submitter.durable != 0;
 }
 
 static inline int request_takes_submitter(uint32_t type)

@@ -28,6 +28,8 @@ static int request_check_submitter(const struct dtss_request *r, struct dtss_pro
 				   "the ID of a task and the fencing token of its attempt, or neither", 0);
 	if (submitter->detach > 1)
 		return problem_say(ret_problem, DTSS_E_INVALID, "submitter.detach", "0 or 1", 0);
+	if (submitter->durable > (submitter->task.v != 0))
+		return problem_say(ret_problem, DTSS_E_INVALID, "submitter.durable", "0, or 1 together with a task", 0);
 	if (submitter->step == NULL)
 		return DTSS_OK;
 	if (submitter->task.v == 0 || r->workflow != NULL)

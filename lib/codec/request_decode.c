@@ -94,7 +94,11 @@ static void request_get_news(struct pass *p, struct request_held *held)
 	if (news & REQUEST_NEWS_SUBMITTER) {
 		r->submitter.task.v = wire_get64(&p->in);
 		r->submitter.fence = wire_get64(&p->in);
-		r->submitter.detach = (uint64_t)wire_in_range(&p->in, wire_get8(&p->in), 0, 1);
+		const uint32_t flags = wire_get8(&p->in);
+
+		p->in.failed |= flags > (REQUEST_SUBMITTER_DETACH | REQUEST_SUBMITTER_DURABLE);
+		r->submitter.detach = (flags & REQUEST_SUBMITTER_DETACH) != 0;
+		r->submitter.durable = (flags & REQUEST_SUBMITTER_DURABLE) != 0;
 		r->submitter.step = pass_text(p, DTSS_NAME_LEN_MAX);
 		p->in.failed |= !request_has_submitter(r);
 	}

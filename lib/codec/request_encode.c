@@ -70,7 +70,8 @@ static void request_put_news(struct wire_out *out, const struct dtss_request *r,
 	if (request_has_submitter(r)) {
 		wire_put64(out, r->submitter.task.v);
 		wire_put64(out, r->submitter.fence);
-		wire_put8(out, (uint32_t)r->submitter.detach);
+		wire_put8(out, (r->submitter.detach ? REQUEST_SUBMITTER_DETACH : 0) |
+				       (r->submitter.durable ? REQUEST_SUBMITTER_DURABLE : 0));
 		wire_put_string(out, r->submitter.step);
 	}
 	query_put(out, &query, filters & QUERY_NEWS_ALL);

@@ -12,6 +12,7 @@
 #include "base/sentence.h"
 #include "codec/record.h"
 #include "core/config.h"
+#include "core/deps/cascade.h"
 #include "core/deps/retry.h"
 #include "core/dispatch/barrier.h"
 #include "core/dispatch/pause.h"

@@ -22,7 +22,7 @@ void client_submitter_choose(struct sim *s, struct sim_job *job)
 
 		if (!f)
 			continue;
-		job->submitter = (struct dtss_submitter){ { f->task }, f->fence, job->number % 3 == 0, NULL };
+		job->submitter = (struct dtss_submitter){ { f->task }, f->fence, job->number % 3 == 0, NULL, 0 };
 		if (judge_submitter_is_stopped(s, &job->submitter))
 			job->submitter_state = SUBMITTER_STOPPED;
 		if (job->submitter_state == SUBMITTER_STOPPED || job->number % 2 == 0)

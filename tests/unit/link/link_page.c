@@ -79,7 +79,7 @@ static void walk_changes(void)
 	const struct dtss_request find = { sizeof find, .type = DTSS_REQUEST_FIND, .u.find = &query };
 	struct dtss_request submit = *linked_request(DTSS_REQUEST_SUBMIT);
 
-	submit.submitter = (struct dtss_submitter){ { 7 }, 8, 1, "step" };
+	submit.submitter = (struct dtss_submitter){ { 7 }, 8, 1, "step", 1 };
 	page_walk(&page, bytes, request_encode(&submit, bytes, sizeof bytes));
 	page_walk(&page, bytes, request_encode_forwarded(&retry, &origin, bytes, sizeof bytes));
 	page_walk(&page, bytes, request_encode(&find, bytes, sizeof bytes));

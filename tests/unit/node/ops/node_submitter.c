@@ -201,11 +201,10 @@ END_TEST
 
 START_TEST(a_malformed_submitter_is_rejected)
 {
-	static const struct dtss_submitter malformed[] = { { { 1 }, 0, 0, NULL },
-							   { { 0 }, 1, 0, NULL },
-							   { { 1 }, 1, 2, NULL },
-							   { { 0 }, 0, 0, "s" },
-							   { { 1 }, 1, 0, "" } };
+	static const struct dtss_submitter malformed[] = { { { 1 }, 0, 0, NULL, 0 }, { { 0 }, 1, 0, NULL, 0 },
+							   { { 1 }, 1, 2, NULL, 0 }, { { 0 }, 0, 0, "s", 0 },
+							   { { 1 }, 1, 0, "", 0 },   { { 0 }, 0, 0, NULL, 1 },
+							   { { 1 }, 1, 0, NULL, 2 } };
 
 	for (size_t i = 0; i < sizeof malformed / sizeof malformed[0]; i++) {
 		request.submitter = malformed[i];
