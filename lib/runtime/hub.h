@@ -34,6 +34,7 @@ struct hub_work {
 	uint64_t timeout_ms;
 	uint64_t allow; /* the warnings that the task allows, as a set of DTSS_WARNING_BIT() */
 	uint32_t is_strict;
+	uint32_t is_attached; /* 1: the task has ancestors. */
 	uint32_t attempts_max;
 	size_t len;
 	/* One block has the payload, name, queue, schedule, scheduled, owner and token, each with a NUL, then tags and headers. */

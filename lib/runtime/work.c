@@ -69,6 +69,7 @@ static struct hub_work *work_new(const struct dtss_task_spec *spec, const char *
 	*work = (struct hub_work){ .timeout_ms = spec->timeout_ms, .len = spec->payload_len, .payload = at };
 	work->allow = spec->allow;
 	work->is_strict = spec->strict != 0;
+	work->is_attached = spec->ancestors != NULL;
 	work->attempts_max = spec->retry.attempts_max;
 	if (work->len > 0)
 		memcpy(at, spec->payload, work->len);

@@ -12,6 +12,7 @@
 #define INPUTS_TAG "dtss:inputs"
 #define SQL_CALL_HEADER "dtss-sql"
 #define ROW_START "{\"$row\":"
+#define ID_CAP sizeof "18446744073709551615"
 #define DEADLINE_PRECISION 1000 /* A deadline is kept as it is if the row has waited for at most this fraction of it. */
 #define OVERDUE_DELAY_MS 60000  /* Without a delay, an idle worker would get the task within the shortest deadline. */
 #define REFERENCE_GROWTH 3      /* {"$job":ID} is less than this many times as long as {"$row":N}. */
@@ -128,11 +129,30 @@ static int spells_out_defaults(const json_t *json)
 	return json_object_get(retry, "backoff_ms_max") && !json_object_get(retry, "jitter");
 }
 
+/* Removes "parent" from the row, and writes it as the only ancestor. The node adds the others. */
+static int take_parent(struct outbox_task *task, char **ret_ancestors)
+{
+	const json_t *parent = json_object_get(task->json, "parent");
+	const uint64_t id = (uint64_t)json_integer_value(parent);
+
+	*ret_ancestors = NULL;
+	if (!parent)
+		return 0;
+	if (id == 0 || id > DTSS_TASK_ID_MAX)
+		return problem_field(&task->reader.problem, DTSS_E_INVALID, "parent", "the ID of a task");
+	*ret_ancestors = json_reader_alloc(&task->reader, ID_CAP, 1);
+	if (!*ret_ancestors)
+		return DTSS_E_NOMEM;
+	(void)snprintf(*ret_ancestors, ID_CAP, "%llu", (unsigned long long)id);
+	return json_object_del(task->json, "parent");
+}
+
 /* The HTTP API requires a command. A row with a payload needs none, so it has a stand-in while it is checked. */
 int outbox_task_read(struct outbox_task *task, const char *text, size_t len, int has_payload,
 		     const struct outbox_refs *refs, struct dtss_task_spec *ret_spec)
 {
 	int for_program, rc;
+	char *ancestors;
 
 	task->json = json_read_text(&task->reader, text, len);
 	if (!task->json)
@@ -142,7 +162,9 @@ int outbox_task_read(struct outbox_task *task, const char *text, size_t len, int
 	if (json_object_get(task->json, "owner"))
 		return problem_field(&task->reader.problem, DTSS_E_INVALID, "owner",
 				     "none, because a row cannot choose its owner");
-	rc = resolve_refs(task, refs);
+	rc = take_parent(task, &ancestors);
+	if (rc == 0)
+		rc = resolve_refs(task, refs);
 	if (rc != 0)
 		return rc;
 	for_program = has_payload && json_is_object(task->json) && !json_task_is_command(task->json);
@@ -151,6 +173,8 @@ int outbox_task_read(struct outbox_task *task, const char *text, size_t len, int
 	if (for_program && mark_sql_call(task->json) != 0)
 		return DTSS_E_NOMEM;
 	rc = json_read_task(&task->reader, task->json, ret_spec);
+	if (rc == 0)
+		ret_spec->ancestors = ancestors;
 	if (rc == 0 && spells_out_defaults(task->json))
 		ret_spec->explicit_zeros = 0;
 	if (rc == 0 && for_program) {

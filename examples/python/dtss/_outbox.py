@@ -135,15 +135,18 @@ class Outboxes:
             return Row(functools.partial(self._job_id, tx, file, cursor.lastrowid, ref), lambda: f"row-{ref.hex()}",
                        functools.partial(self._ref_in, file, cursor.lastrowid, ref))
 
-    def insert_message(self, tx: Any, send: str, value: bytes) -> None:
-        """An older scheduler would reject the row of a message only after the commit."""
+    def require_durable_jobs(self, tx: Any, action: str) -> None:
+        """A scheduler without durable jobs would reject a message or a child only after the commit."""
         if self.store and not is_postgres(tx) and isinstance(tx, _sqlite().Connection) and (file := _file_of(tx)):
             if file not in self._tables:
                 registration = self._register(file)
                 self._tables[file].report_held(file, registration)
             if not self._tables[file].takes_messages:
                 del self._tables[file]
-                raise BadTransaction("this scheduler cannot send messages from a transaction; upgrade it first")
+                raise BadTransaction(f"this scheduler cannot {action} from a transaction; upgrade it first")
+
+    def insert_message(self, tx: Any, send: str, value: bytes) -> None:
+        self.require_durable_jobs(tx, "send messages")
         self.insert(tx, send, value)
 
     def _ref_in(self, file: str, row: int, ref: bytes, tx: Any) -> Optional[str]:

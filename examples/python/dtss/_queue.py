@@ -210,7 +210,8 @@ class Queue:
         row = getattr(job, "_id", None)
         return row.ref_in(tx) if isinstance(row, Row) and self._has_store_of(job.queue) else None
 
-    def _insert(self, tx: Any, made: Any, submit: Callable[[], List[int]]) -> Callable[[], Optional[int]]:
+    def _insert(self, tx: Any, made: Any, detach: bool,
+                submit: Callable[[], List[int]]) -> Callable[[], Optional[int]]:
         """The task is checked first, while the caller can still roll back. Only dtss.django calls submit()."""
         spec = made[0]
         with self._submit_deadline():
@@ -221,7 +222,9 @@ class Queue:
             if spec.key is None:  # A key compares the delay.
                 use_start_times(made)
             self._outboxes.check_cell(spec)
-            return self._outboxes.insert(tx, as_json(spec, getattr(made, "refs", ())), payload_of(spec))
+            if parent := _submitter.parent_of(self, detach):
+                self._outboxes.require_durable_jobs(tx, "attach a job to its parent")
+            return self._outboxes.insert(tx, as_json(spec, getattr(made, "refs", ()), parent), payload_of(spec))
 
     def _insert_message(self, tx: Any, send: Send) -> None:
         with self._submit_deadline():
@@ -534,7 +537,8 @@ class Queue:
             return Job(self, request.perform().jobs[0], True, is_keyed)
         if tx is None:
             return Job(self, self._submit(made, chosen.detach)[0], True, is_keyed)
-        return Job(self, self._insert(tx, made, lambda: self._submit(made, is_committed=True)), True)
+        submit = functools.partial(self._submit, made, chosen.detach, is_committed=True)
+        return Job(self, self._insert(tx, made, chosen.detach, submit), True)
 
     def job(self, id: Union[int, str, None] = None, *, key: Optional[str] = None, queue: Optional[str] = None,
             raw: bool = False) -> Job[Any]:

@@ -21,6 +21,7 @@ class Work(NamedTuple):
     is_strict: bool = False
     attempts_max: int = 1
     history: int = 0  # enum dtss_steps_history
+    is_attached: bool = False  # The job descends from a durable one.
     schedule: str = ""
     scheduled: str = ""
     owner: str = ""
@@ -143,6 +144,6 @@ def _work(pointer: Any) -> Work:
     data = ctypes.string_at(start, got.headers + headers_len - start)
     name, call, rest = _texts(data[size + 1:], headers_len)
     work = Work(got.task, got.fence, got.attempt, name, data[:size], call, got.timeout_ms, got.state, got.allow,
-                got.is_strict != 0, got.attempts_max, got.history, *rest)
+                got.is_strict != 0, got.attempts_max, got.history, got.is_attached != 0, *rest)
     _brief.hub_free(pointer)
     return work

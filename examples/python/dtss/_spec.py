@@ -109,7 +109,7 @@ def payload_of(spec: Any) -> bytes:
     return ctypes.string_at(spec.payload, spec.payload_len)
 
 
-def as_json(spec: Any, refs: Sequence[str] = ()) -> str:
+def as_json(spec: Any, refs: Sequence[str] = (), parent: int = 0) -> str:
     """Return the task as a row of an outbox has it, without its payload. It also depends on the rows `refs`."""
     # A 0 in the row is a request. "jitter" tells the row from those of release 0.9, which spell out every default.
     retry = {"backoff_ms_min": spec.retry.backoff_ms_min, "backoff_ms_max": spec.retry.backoff_ms_max, "jitter": True}
@@ -132,7 +132,7 @@ def as_json(spec: Any, refs: Sequence[str] = ()) -> str:
                          for each in spec.rates[:spec.rate_count]},
                 "debounce": spec.debounce and spec.debounce.decode(), "debounce_ms": spec.debounce_ms,
                 "debounce_max_ms": spec.debounce_max_ms, "fair_key": spec.fair_key and spec.fair_key.decode(),
-                "strict": bool(spec.strict),
+                "strict": bool(spec.strict), "parent": parent,
                 "allow": spec.allow and codes_in(spec.allow)}
     task.update((name, value) for name, value in optional.items() if value)
     if spec.image:

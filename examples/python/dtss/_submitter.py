@@ -23,17 +23,27 @@ def identify(queue: Any, detach: bool, step: Optional[str] = None) -> Optional[A
                             step=None if step is None else step.encode())
 
 
+def parent_of(queue: Any, detach: bool) -> int:
+    """Return the job to which a submit in a transaction is attached, or 0 if that submit is independent."""
+    attempt = current()
+    if detach or attempt is None or not attempt._task.queue._has_store_of(queue):
+        return 0
+    return attempt.job if attempt._task._is_durable or attempt._work.is_attached else 0
+
+
 def submit(queue: Any, hub: Any, made: Any, detach: bool, is_committed: bool, step: Optional[str]) -> List[int]:
     """
     Submit the specifications on behalf of the caller's attempt.
 
     With is_committed, their transaction has committed, so they count whatever has become of that attempt. They still
-    name it, because a running job may exceed the size limit of the store.
+    name it, because a running job may exceed the size limit of the store. Only a cancellation refuses attached jobs.
     """
+    if is_committed and not parent_of(queue, detach):
+        detach = True
     try:
-        ids: List[int] = hub.submit(made, len(made), identify(queue, detach or is_committed, step))
+        ids: List[int] = hub.submit(made, len(made), identify(queue, detach, step))
     except Refused as error:
-        if is_committed and error.reason in ("submitter_superseded", "submits_itself"):
+        if is_committed and error.reason in ("submitter_superseded", "submitter_timed_out", "submits_itself"):
             ids = hub.submit(made, len(made))
         elif error.reason == "submits_itself":
             raise Refused(error.code, f"{error}; {SNOOZE_ADVICE}") from None

@@ -257,7 +257,8 @@ class Task(Generic[P, R]):
                           "changes of this transaction; submit that job with unique=False (if this is intended, "
                           'pass allow=["doubtful_dependency"])')
         made = self._row_spec(call, group, functools.partial(self.queue._ref_of, tx))
-        return self.queue._insert(tx, made, lambda: self._submit(self._linked(made, call, group), is_committed=True))
+        return self.queue._insert(tx, made, self._options.detach,
+                                  lambda: self._submit(self._linked(made, call, group), is_committed=True))
 
     def _linked(self, made: Any, call: Packed, group: Optional[str]) -> Any:
         """Complete the result of _row_spec() once its dependencies have IDs. Its labels and deadline may be new."""

@@ -38,7 +38,7 @@ def test_only_an_omitted_option_gets_the_default(on_file, db, in_transaction, op
 def test_a_row_of_release_0_9_gets_the_defaults(on_file, db, monkeypatch):
     from dtss._spec import as_json
 
-    def released_row(spec, refs):
+    def released_row(spec, refs, parent):
         retry = {"attempts_max": 1, "backoff_ms_min": 1, "backoff_ms_max": 300000}
         return json.dumps({**json.loads(as_json(spec, refs)), "priority": 0, "timeout_ms": 0, "retry": retry})
 

@@ -46,7 +46,11 @@ const char *const pg_outbox_rows[] = {
 	"    PERFORM @.outbox_check_message(task, payload);\n"
 	"    place := greatest(place, @.outbox_check_recipient(caller, queues, task -> 'send'));\n"
 	"  ELSE\n"
-	"    PERFORM @.outbox_check_shape(CASE WHEN refs IS NULL THEN task ELSE task - 'after_refs' END, payload);\n"
+	"    PERFORM @.outbox_check_shape(\n"
+	"      CASE WHEN jsonb_typeof(task) = 'object' THEN task - 'after_refs' - 'parent' ELSE task END, payload);\n"
+	"    IF (task -> 'parent')::text !~ '^[1-9][0-9]{0,15}$' THEN\n"
+	"      RAISE invalid_parameter_value USING MESSAGE = 'parent: expected the ID of a task';\n"
+	"    END IF;\n"
 	"    PERFORM @.outbox_check_values(task);\n"
 	"    task := task || jsonb_build_object('queue', coalesce(nullif(task ->> 'queue', ''), 'default'));\n"
 	"    IF NOT '*' = ANY (queues) THEN\n"
@@ -101,7 +105,7 @@ const char *const pg_outbox_rows[] = {
 	 * beginning.
 	 *
 	 * The setting dtss.blocked_rows lists rows whose recipients get no message now. compat 0.9: its schedulers do not set it, and
-	 * would reject messages, so they get none.
+	 * would reject messages and rows with a parent, so they get neither.
 	 */
 	"CREATE OR REPLACE FUNCTION @.outbox_read(leader bigint, from_xid xid8, from_id bigint, full_queues bytea[])\n"
 	"RETURNS TABLE (row_id bigint, row_task bytea, row_payload bytea, next_xid xid8, next_id bigint)\n"
@@ -124,7 +128,7 @@ const char *const pg_outbox_rows[] = {
 	"    WHERE processed_at IS NULL AND (xid, id) >= (from_xid, from_id)\n"
 	"      AND convert_to(queue, 'UTF8') <> ALL (full_queues)\n"
 	"      AND CASE WHEN task ? 'send' THEN blocked_rows IS NOT NULL AND NOT blocked ? @.outbox_recipient(task)\n"
-	"        ELSE true END\n"
+	"        WHEN task ? 'parent' THEN blocked_rows IS NOT NULL ELSE true END\n"
 	"      AND CASE WHEN task ? 'after_refs' THEN NOT @.outbox_awaits(task -> 'after_refs') ELSE true END\n"
 	"    ORDER BY xid, id LIMIT 1000\n"
 	"  LOOP\n"

@@ -18,7 +18,7 @@ from django.core.signals import setting_changed
 from django.db import DEFAULT_DB_ALIAS, connections, transaction
 from django.utils.module_loading import autodiscover_modules
 
-from .. import Error, Queue, Uncommitted
+from .. import Error, Queue, Refused, Uncommitted
 from .._exceptions import BadTransaction
 from .._access import MEMORY, is_remote
 from .._attempt import log
@@ -49,15 +49,21 @@ class Postponed:
         self.submit, self.made = submit, made
         self.__qualname__ = "dtss.django.submit"  # Django logs the name of a callback that fails.
         self.ids: List[int] = []
+        self.refusal: Optional[Refused] = None
         self.submitted_at = time.monotonic()
 
     def __call__(self) -> None:
         shorten_deadline(self.made[0], self.submitted_at)
-        self.ids = self.submit()
+        try:
+            self.ids = self.submit()
+        except Refused as error:
+            if error.reason != "submitter_cancelled":
+                raise
+            self.refusal = error  # Raising it here would make Django skip the transaction's other callbacks.
 
     def job_id(self) -> int:
         if not self.ids:
-            raise Uncommitted()
+            raise self.refusal or Uncommitted()
         return self.ids[0]
 
     def ref(self) -> str:
@@ -159,10 +165,11 @@ class ProjectQueue(Queue):
             return str(id(postponed))  # It has an ID by the time that the dependent job is submitted.
         return None if self.on_commit else super()._ref_of(tx.connection.connection, job)
 
-    def _insert(self, tx: Any, made: Any, submit: Callable[[], List[int]]) -> Callable[[], Optional[int]]:
+    def _insert(self, tx: Any, made: Any, detach: bool,
+                submit: Callable[[], List[int]]) -> Callable[[], Optional[int]]:
         if not isinstance(tx, DjangoTransaction):
             note_use(tx)
-            return super()._insert(tx, made, submit)
+            return super()._insert(tx, made, detach, submit)
         connection = tx.connection
         if self.on_commit:
             pin_keyed_deadline(made[0])
@@ -173,7 +180,7 @@ class ProjectQueue(Queue):
                 use_start_times(made)
             return tx.postpone(made, submit)
         with self._writing(connection, "submit a job"):
-            return super()._insert(connection.connection, made, submit)
+            return super()._insert(connection.connection, made, detach, submit)
 
     def _insert_message(self, tx: Any, send: Send) -> None:
         if not isinstance(tx, DjangoTransaction):

@@ -16,6 +16,12 @@ int node_step_request(struct dtss_node *n, struct dtss_time now, struct node_req
 /* The SUBMIT r has succeeded, and is being answered. If it has a step, its tasks are noted in the open batch. */
 void node_step_submitted(struct dtss_node *n, struct node_request *r);
 
+/* --- row_parent.c: the ancestors of a task from an outbox name only its parent at first --- */
+/* Returns 1 if the SUBMIT r needs node_rows_attach(). The tasks may still be invalid. */
+int node_rows_lack_ancestors(const struct node_request *r, const struct dtss_task_spec *specs, size_t count);
+/* Completes the ancestors, and then calls resume or fails r. The request must own its tasks, in r->deps. */
+void node_rows_attach(struct dtss_node *n, struct dtss_time now, struct node_request *r, node_resume *resume);
+
 /* --- wait_jobs.c --- */
 /* Looks up the jobs of a wait that has passed mail_wait_check(), and then decides it. */
 void node_wait_jobs(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct dtss_wait *wait);

@@ -168,8 +168,9 @@ static int step_refuse_ancestors(struct dtss_node *n, struct node_request *r, co
 {
 	const struct dtss_task_spec *specs = request->u.submit.specs;
 	const int is_from_client = OP_SUBMIT(r).submission == NULL && r->sender.origin == NULL && r->cell.part == NULL;
+	const int is_from_outbox = r->once != NULL && r->once->part == ONCE_RECEIPT; /* See row_parent.c. */
 
-	if (!is_from_client || specs == NULL || request->u.submit.count > DTSS_SUBMIT_MANY_MAX)
+	if (!is_from_client || is_from_outbox || specs == NULL || request->u.submit.count > DTSS_SUBMIT_MANY_MAX)
 		return 0;
 	for (size_t i = 0; i < request->u.submit.count && specs->size > offsetof(struct dtss_task_spec, ancestors);
 	     i++) {

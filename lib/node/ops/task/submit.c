@@ -3,6 +3,7 @@
 #include "codec/spec.h"
 #include "core/driver.h"
 #include "node/ops/flow/after_run.h"
+#include "node/ops/mail/child.h"
 #include "node/ops/task/admission.h"
 #include "node/ops/task/graph_warn.h"
 #include "node/ops/task/submit_warn.h"
@@ -203,6 +204,11 @@ void node_op_submit(struct dtss_node *n, struct dtss_time now, struct node_reque
 	}
 	if (node_must_drop_fields(n, specs, count)) {
 		node_submit_with_fewer_fields(n, now, r, specs, count);
+		return;
+	}
+	if (node_rows_lack_ancestors(r, specs, count)) {
+		if (!node_submit_keep(n, r, specs, count))
+			node_rows_attach(n, now, r, node_submit_unpark);
 		return;
 	}
 	submitter = submitter_check(n, r, specs, count);
