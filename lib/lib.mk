@@ -178,7 +178,7 @@ $(BUILD)/libdtss-tls.so.$(version): LIBS += -pthread
 # ---- libdtss-app: the application API -------------------------------------------------------------------------------
 
 # The structs of the runtime are not ABI, so libdtss-app has its own copy of that code, as the Python package does.
-runtime_sources := $(sort $(wildcard lib/runtime/*.c))
+runtime_sources := $(sort $(wildcard lib/runtime/*.c lib/runtime/output/*.c))
 app_objects := $(call objects,$(call under,lib/runtime/app,*.c))
 app_shared_objects := $(call objects,$(runtime_sources) lib/base/hash.c lib/base/map.c lib/base/size.c \
 	lib/base/sentence.c lib/codec/cut.c lib/codec/json_tokenizer.c lib/codec/packed/tags.c)

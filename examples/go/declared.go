@@ -137,6 +137,7 @@ var taskReasons = map[uint32]struct{ code, text string }{
 	93: {"sleeping", "sleeping"},
 	94: {"awaiting_message", "waiting for a message"},
 	95: {"awaiting_jobs", "waiting for other jobs"},
+	96: {"parent_cancelled", "cancelled with the job that started it"},
 }
 
 var etaStatusNames = map[uint8]string{
@@ -244,6 +245,7 @@ var warningCodes = map[uint32]string{
 	351: "value_changed",
 	352: "many_suspensions",
 	353: "unreplayed_steps",
+	354: "lost_values",
 }
 
 var subjectNames = map[uint32]string{

@@ -113,6 +113,11 @@ static void ask_drop(struct hub *h, struct hub_ask *ask, int error)
 	ask_done(ask, error);
 }
 
+void hub_ask_forget(struct hub *h, struct hub_ask *ask)
+{
+	(void)ask_take(h, ask->request.token);
+}
+
 static void ask_note_missing(struct hub *h, char *missing)
 {
 	struct dtss_answer_cells cells = { .size = sizeof cells };

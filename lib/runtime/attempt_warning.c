@@ -6,7 +6,7 @@
 
 /* The warnings of running attempts. They wait in one list, which the number of slots bounds, until their outcome is reported. */
 
-static int attempt_warning_add(struct hub *h, uint64_t fence, uint32_t reason, const char *argument)
+int hub_attempt_warning_add(struct hub *h, uint64_t fence, uint32_t reason, const char *argument)
 {
 	struct hub_attempt_warning **link = &h->attempt_warnings;
 	size_t count = 0;
@@ -34,7 +34,7 @@ int hub_warn(struct hub *h, uint64_t fence, uint32_t reason, const char *argumen
 		return DTSS_E_INVALID;
 	if (hub_enter(h) < 0)
 		return DTSS_E_CLOSED;
-	rc = attempt_warning_add(h, fence, reason, argument);
+	rc = hub_attempt_warning_add(h, fence, reason, argument);
 	pthread_mutex_unlock(&h->lock);
 	return rc;
 }

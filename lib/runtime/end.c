@@ -4,7 +4,7 @@
 #include <string.h>
 #include "base/units.h"
 #include "node/worker/tune.h"
-#include "runtime/impl.h"
+#include "runtime/output/output.h"
 
 /* The ends of attempts are stored in the background, so that the thread that worked can take its next one. */
 
@@ -51,8 +51,7 @@ static void end_without_result(struct hub *h, struct hub_end *end, struct dtss_t
 static void end_append(struct hub *h, struct hub_end *end, struct dtss_time now)
 {
 	/* A provisional success cannot carry warnings. */
-	const int is_plain_success = end->append.request.u.log_append.chunk.stream == DTSS_LOG_RESULT &&
-				     end->outcome.detail == NULL;
+	const int is_plain_success = end->outcome.detail == NULL;
 
 	end->append.request.type = DTSS_REQUEST_LOG_APPEND;
 	end->append.result = hub_begin(h, &end->append);
@@ -63,10 +62,12 @@ static void end_append(struct hub *h, struct hub_end *end, struct dtss_time now)
 }
 
 /* 1: it is over. */
-static int end_go_on(struct hub *h, struct hub_end *end, struct dtss_time now)
+static int end_go_on(struct hub *h, struct hub_end *end, struct dtss_time now, uint64_t *again_ns)
 {
 	int rc = 0;
 
+	if (end->output != NULL && !hub_output_finish(h, end, now, again_ns))
+		return 0;
 	if (end->again_ns > now.mono_ns)
 		return 0;
 	end->again_ns = 0;
@@ -83,9 +84,7 @@ static int end_go_on(struct hub *h, struct hub_end *end, struct dtss_time now)
 			end->again_ns = now.mono_ns + (rc == DTSS_E_FULL ? HUB_FULL_NS : HUB_AGAIN_NS);
 			return 0;
 		}
-		if (end->is_log) /* The attempt does not fail if its output is rejected. */
-			return 1;
-		if (rc < 0 && rc != DTSS_E_FENCED && end->append.request.u.log_append.chunk.stream == DTSS_LOG_RESULT)
+		if (rc < 0 && rc != DTSS_E_FENCED)
 			end_without_result(h, end, now, rc);
 	}
 	end->state = HUB_END_REPORTED;
@@ -101,24 +100,13 @@ static int end_go_on(struct hub *h, struct hub_end *end, struct dtss_time now)
 	return !dtss_error_is_temporary(rc);
 }
 
-/* An attempt's chunks are stored in order and before its outcome, after which the scheduler would reject them. */
-static int end_follows_log(const struct hub *h, const struct hub_end *end)
-{
-	for (const struct hub_end *earlier = h->ends; earlier != end; earlier = earlier->next)
-		if (earlier->fence == end->fence)
-			return 1;
-	return 0;
-}
-
 uint64_t hub_turn_ends(struct hub *h, struct dtss_time now)
 {
 	struct hub_end **link = &h->ends, *end;
 	uint64_t again_ns = DTSS_NEVER;
-	int logs_wait = 0;
 
 	while ((end = *link) != NULL) {
-		if ((logs_wait && end->state == HUB_END_NEW && end_follows_log(h, end)) || !end_go_on(h, end, now)) {
-			logs_wait |= (int)end->is_log;
+		if (!end_go_on(h, end, now, &again_ns)) {
 			if (end->again_ns != 0 && end->again_ns < again_ns)
 				again_ns = end->again_ns;
 			link = &end->next;
@@ -126,6 +114,7 @@ uint64_t hub_turn_ends(struct hub *h, struct dtss_time now)
 		}
 		*link = end->next;
 		h->end_count--;
+		hub_output_abandon(h, end->output);
 		free(end);
 		again_ns = 0; /* The freed slot may bring another attempt. */
 	}
@@ -169,14 +158,13 @@ static int end_add(struct hub *h, struct hub_end *end, uint64_t now_ns)
 		return DTSS_E_NOMEM;
 	if (end->suspends) /* The job's wait may be over already, and it cannot resume before this report. */
 		may_wait = 0;
-	if (!end->is_log) {
-		if (h->attempt_warnings != NULL)
-			hub_attempt_warnings_attach(h, end);
-		may_wait &= dtss_private_work_done(h->node, end->fence, now_ns);
-		end->retires = end->fence == h->retiring_fence;
-		h->resume.held--;
-		h->resume.stale -= end->fence <= h->resume.stale_fence;
-	}
+	end->output = hub_output_detach(h, end->fence);
+	if (h->attempt_warnings != NULL)
+		hub_attempt_warnings_attach(h, end);
+	may_wait &= dtss_private_work_done(h->node, end->fence, now_ns);
+	end->retires = end->fence == h->retiring_fence;
+	h->resume.held--;
+	h->resume.stale -= end->fence <= h->resume.stale_fence;
 	*h->ends_last = end;
 	h->ends_last = &end->next;
 	h->end_count++;
@@ -237,7 +225,7 @@ struct hub_work *hub_finish_and_take(struct hub *h, uint64_t task, uint64_t fenc
 int hub_fail(struct hub *h, uint64_t task, uint64_t fence, const struct dtss_typed_outcome *outcome, const char *text,
 	     size_t len)
 {
-	struct hub_end *end = end_new(task, fence, text, len);
+	struct hub_end *end = end_new(task, fence, NULL, 0);
 	const int rc = end != NULL ? dtss_outcome_pack(outcome, &end->outcome, end->detail) : DTSS_E_NOMEM;
 
 	if (rc < 0) {
@@ -245,20 +233,8 @@ int hub_fail(struct hub *h, uint64_t task, uint64_t fence, const struct dtss_typ
 		return rc;
 	}
 	end->suspends = outcome->circumstance == DTSS_CIRCUMSTANCE_SUSPENDED;
-	end->append.request.u.log_append.chunk.stream = DTSS_LOG_STDERR;
-	return end_report(h, end);
-}
-
-int hub_log(struct hub *h, uint64_t task, uint64_t fence, uint32_t stream, uint64_t offset, const char *text,
-	    size_t len)
-{
-	struct hub_end *end = end_new(task, fence, text, len);
-
-	if (end == NULL)
-		return DTSS_E_NOMEM;
-	end->is_log = 1;
-	end->append.request.u.log_append.chunk.stream = stream;
-	end->append.request.u.log_append.chunk.offset = offset;
+	if (len > 0)
+		hub_output_failure(h, task, fence, text, len);
 	return end_report(h, end);
 }
 

@@ -11,7 +11,7 @@
 #include <unistd.h>
 #include "base/units.h"
 #include "node/worker/tune.h"
-#include "runtime/impl.h"
+#include "runtime/output/output.h"
 
 #define HUB_POKE 1              /* In the wake pipe, this byte asks for a turn, and 0 only for a new timeout. */
 #define HUB_STACK_MIN 1048576   /* The default of musl, 128 KiB, is too little for a scheduler or a handler. */
@@ -80,7 +80,7 @@ static void hub_turns(struct hub *h, int may_connect)
 {
 	struct dtss_answer answer = { .size = sizeof answer };
 	struct dtss_time now;
-	uint64_t again_ns, attached_ns, deadline_ns, resume_ns;
+	uint64_t again_ns, attached_ns, deadline_ns, resume_ns, output_ns;
 	int turns = 0;
 
 	do {
@@ -94,6 +94,7 @@ static void hub_turns(struct hub *h, int may_connect)
 		resume_ns = hub_turn_resume(h, &now);
 		while (dtss_node_answer(h->node, &answer) == 1)
 			hub_answered(h, &answer);
+		output_ns = hub_turn_outputs(h, now);
 		again_ns = hub_turn_ends(h, now);
 		if (h->waiting > 0)
 			hub_turn_events(h);
@@ -107,6 +108,8 @@ static void hub_turns(struct hub *h, int may_connect)
 			h->due_ns = deadline_ns;
 		if (resume_ns < h->due_ns)
 			h->due_ns = resume_ns;
+		if (output_ns < h->due_ns)
+			h->due_ns = output_ns;
 	} while (++turns < HUB_TURNS_MAX && h->due_ns <= now.mono_ns && (may_connect || hub_is_connected(h)));
 	if (!pthread_equal(pthread_self(), h->thread))
 		hub_wake(h);
@@ -278,8 +281,10 @@ void hub_destroy(struct hub *h)
 	hub_attempt_warnings_free(h->attempt_warnings);
 	for (struct hub_end *end = h->ends, *next; end != NULL; end = next) {
 		next = end->next;
+		hub_output_free(end->output);
 		free(end);
 	}
+	hub_outputs_clear(&h->outputs);
 	for (struct hub_work *work = h->work, *next; work != NULL; work = next) {
 		next = work->next;
 		free(work);
@@ -357,7 +362,9 @@ int hub_open_limited(struct hub **ret_hub, const struct hub_config *cfg, const s
 	struct hub *h = hub_new();
 	int rc;
 
-	rc = h != NULL ? hub_pipe(h->wake) : DTSS_E_NOMEM;
+	rc = h != NULL ? hub_outputs_init(&h->outputs, cfg->token) : DTSS_E_NOMEM;
+	if (rc == 0)
+		rc = hub_pipe(h->wake);
 	if (rc < 0 && cfg->wire != NULL)
 		cfg->wire->ops->close(cfg->wire);
 	if (h == NULL)

@@ -21,7 +21,7 @@ struct hub_config {
 	const char *path; /* as in struct dtss_node_config, all of these; NULL: in memory */
 	const char *token;
 	const char *worker;
-	struct dtss_wire *wire; /* replaces path and token; the hub takes ownership */
+	struct dtss_wire *wire; /* replaces path, and token is then only masked in logs; the hub takes ownership */
 	uint32_t *reason;
 };
 
@@ -326,6 +326,27 @@ int hub_attempts(struct hub *hub, uint64_t task, struct hub_attempt *ret_attempt
 /* Reads as much of the attempt's stderr as fits, starting at offset. */
 int hub_stderr(struct hub *hub, uint64_t task, uint32_t attempt, uint64_t offset, struct hub_text *ret_text);
 
+/* ---- logs and emitted values: output/ ---- */
+
+/*
+ * Copies text into a buffer of a running attempt, which is stored in the background and before the outcome. It never waits for
+ * the scheduler. What is written after the outcome is dropped.
+ *
+ * DTSS_LOG_STDOUT and DTSS_LOG_STDERR take pieces of any length, and always return 0. The worker's token becomes "***". Text
+ * beyond DTSS_LOG_CHUNK_MAX bytes in a run is dropped, and so is text that the scheduler refuses.
+ *
+ * DTSS_LOG_VALUES takes one JSON value without a newline, which the caller has checked. DTSS_E_TOO_BIG: it exceeds
+ * DTSS_EMIT_LEN_MAX. DTSS_E_FULL: the run has emitted DTSS_LOG_STREAM_MAX bytes. Once the scheduler has refused values, each
+ * call returns its error, and the outcome gets DTSS_WARNING_LOST_VALUES.
+ */
+int hub_write(struct hub *hub, uint64_t task, uint64_t fence, uint32_t stream, const char *text, size_t len);
+/* Reads as much of a stream as fits, starting at offset. Attempt 0 is the latest one. */
+int hub_read_log(struct hub *hub, uint64_t task, uint32_t attempt, uint32_t stream, uint64_t offset,
+		 struct hub_text *ret_text, char *message);
+/* Makes a DTSS_REQUEST_VALUES, which waits for up to read->wait_ms. The page may be empty. Free it with hub_values_free(). */
+int hub_values(struct hub *hub, const struct dtss_values_read *read, struct dtss_values_page **ret_page, char *message);
+void hub_values_free(struct dtss_values_page *page);
+
 /* ---- for event loops: wait.c ---- */
 
 int hub_watch_fd(struct hub *hub); /* it can be read when a task has ended that is watched */
@@ -355,12 +376,9 @@ int hub_warn(struct hub *hub, uint64_t fence, uint32_t reason, const char *argum
 int hub_finish(struct hub *hub, uint64_t task, uint64_t fence, const char *text, size_t len);
 /* hub_finish() and hub_take() of a prefetched attempt. Returns NULL, having finished nothing, if it would have to wait. */
 struct hub_work *hub_finish_and_take(struct hub *hub, uint64_t task, uint64_t fence, const char *text, size_t len);
-/* text, which may be NULL, becomes the attempt's stderr. Errors: as dtss_outcome_pack(). */
+/* text, which may be NULL, follows the attempt's stderr on a new line, even if that log is full. Errors: as dtss_outcome_pack(). */
 int hub_fail(struct hub *hub, uint64_t task, uint64_t fence, const struct dtss_typed_outcome *outcome, const char *text,
 	     size_t len);
-/* Appends to a running attempt's stdout or stderr in the background. Its outcome is stored after this text. */
-int hub_log(struct hub *hub, uint64_t task, uint64_t fence, uint32_t stream, uint64_t offset, const char *text,
-	    size_t len);
 /* As dtss_node_progress(). */
 int hub_progress(struct hub *hub, uint64_t fence, uint64_t done, uint64_t total, const char *text);
 int hub_grace_ms(struct hub *hub);                 /* how long an attempt may take to stop */

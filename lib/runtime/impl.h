@@ -68,17 +68,17 @@ struct hub_waiter {
 
 enum hub_end_state { HUB_END_NEW, HUB_END_RESULT, HUB_END_REPORTED };
 
-/* An attempt that is over: its result is stored first, then its end. */
+/* An attempt that is over: its output and its result are stored first, then its end. */
 struct hub_end {
 	struct hub_end *next;
 	uint32_t state;
 	uint32_t has_result;
-	uint32_t is_log;     /* 1: this is only a chunk of output, and the attempt continues */
 	uint32_t retires;    /* 1: it is counted in hub.retiring */
 	uint32_t suspends;   /* 1: the outcome is a suspension */
 	uint64_t again_ns;   /* not before */
-	uint64_t give_up_ns; /* when it stops trying to store its text */
+	uint64_t give_up_ns; /* when it stops trying to store its result */
 	uint64_t fence;
+	struct hub_output *output; /* its logs and values, until they are stored */
 	struct dtss_outcome outcome;
 	char detail[DTSS_DETAIL_LEN_MAX + 1];
 	struct hub_ask append;
@@ -93,6 +93,8 @@ struct hub_attempt_warning {
 	char argument[DTSS_OUTCOME_ARGUMENT_LEN_MAX + 1];
 };
 
+/* attempt_warning.c: hub_warn() for a caller that has the lock. */
+int hub_attempt_warning_add(struct hub *hub, uint64_t fence, uint32_t reason, const char *argument);
 /* attempt_warning.c: moves the attempt's warnings into end->outcome. Call it with the lock. */
 void hub_attempt_warnings_attach(struct hub *hub, struct hub_end *end);
 void hub_attempt_warnings_free(struct hub_attempt_warning *list);
@@ -121,6 +123,16 @@ struct hub_resume {
 	uint64_t last_fence;  /* the highest one that was taken */
 	uint64_t stale_fence; /* the highest one that was taken from an earlier node */
 	uint32_t held, stale; /* attempts without an outcome: all, and those of earlier nodes */
+};
+
+/* See output/output.h. */
+struct hub_outputs {
+	char *secret;         /* the worker's token, or NULL */
+	pthread_mutex_t lock; /* protects the next two fields */
+	struct hub_output *first;
+	uint64_t due_ns;   /* The hub's thread looks at them by then. */
+	int has_responses; /* 1: an append has been answered since it last looked */
+	uint64_t warn_ns;  /* No further loss is logged before this time. */
 };
 
 struct hub {
@@ -155,6 +167,7 @@ struct hub {
 	struct hub_end *ends;
 	struct hub_end **ends_last;
 	int end_count;
+	struct hub_outputs outputs;
 	struct hub_attempt_warning *attempt_warnings;
 	struct hub_waiter *waiters[HUB_WAITERS];
 	struct hub_waiter *told; /* of hub_watch(), ended */
@@ -239,6 +252,8 @@ void hub_poke(struct hub *hub); /* Asks the hub's thread for a turn, without the
 int hub_spec_copy(const struct dtss_task_spec *spec, struct dtss_task_spec **ret_copy); /* find.c */
 void hub_answered(struct hub *hub, const struct dtss_answer *answer);                   /* ask.c */
 int hub_begin(struct hub *hub, struct hub_ask *ask);                                    /* ask.c: with the lock */
+/* ask.c, with the lock: ignores the response to a request that has begun, so that the caller may free it. */
+void hub_ask_forget(struct hub *hub, struct hub_ask *ask);
 /* ask.c: copies the IDs of a DTSS_REQUEST_SUBMIT to ask->out. */
 void hub_keep_ids(struct hub_ask *ask, const struct dtss_answer *answer);
 /* ask.c: copies the bytes of a DTSS_REQUEST_LOG_READ to ask->out, which is a struct hub_text. */

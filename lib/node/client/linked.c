@@ -303,6 +303,7 @@ static int linked_write(struct dtss_node *n, struct dtss_time now)
 
 int node_linked_round(struct dtss_node *n, struct dtss_time now)
 {
+	const uint64_t session = n->linked->session;
 	int more = linked_dial(n, now);
 
 	more |= linked_read(n, now);
@@ -316,6 +317,10 @@ int node_linked_round(struct dtss_node *n, struct dtss_time now)
 	}
 	if (n->agent != NULL && n->linked->refused_ns != 0)
 		(void)dtss_agent_alone(n->agent, now, n->linked->refused_ns);
+	if (n->agent != NULL && n->linked->session != session) { /* An attempt's log must precede its outcome again. */
+		node_linked_watch(n, now);
+		more |= node_linked_put(n);
+	}
 	if (n->agent != NULL)
 		more |= n->worker->pump(n, now);
 	node_linked_give_up(n, now);

@@ -122,6 +122,21 @@ int dtss_private_must_stop(const struct dtss_node *n, uint64_t fence)
 	return taken == NULL || taken->stop != NODE_STOP_NONE;
 }
 
+uint32_t dtss_private_running_attempt(const struct dtss_node *n, uint64_t fence)
+{
+	const struct node_taken *taken = node_taken_find(n, fence);
+
+	return taken != NULL && taken->state == NODE_TAKEN_GIVEN ? taken->attempt : 0;
+}
+
+int dtss_private_send_requests(struct dtss_node *n)
+{
+	if (n->linked->state != LINKED_HERE)
+		return 0;
+	(void)node_linked_put(n);
+	return n->linked->unsent == NULL;
+}
+
 int dtss_private_is_cancelled(const struct dtss_node *n, uint64_t fence)
 {
 	const struct node_taken *taken = node_taken_find(n, fence);

@@ -54,6 +54,10 @@ DTSS_API void dtss_private_withdraw(struct dtss_node *n, uint64_t token);
 DTSS_API uint64_t dtss_private_grace_ms(const struct dtss_node *n);
 /* Returns 1 if the attempt has to stop. Unlike dtss_node_stopping(), this does not count as telling its handler. */
 DTSS_API int dtss_private_must_stop(const struct dtss_node *n, uint64_t fence);
+/* Returns the number of an attempt that the program has taken and not yet ended, or 0. */
+DTSS_API uint32_t dtss_private_running_attempt(const struct dtss_node *n, uint64_t fence);
+/* Returns 1 if all requests so far are on the link, so that they reach the scheduler before any later report. */
+DTSS_API int dtss_private_send_requests(struct dtss_node *n);
 /* Returns 1 if the scheduler has cancelled the attempt's task. */
 DTSS_API int dtss_private_is_cancelled(const struct dtss_node *n, uint64_t fence);
 /* Returns 1 if the attempt has to stop because its task has timed out. */

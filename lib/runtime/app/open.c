@@ -132,7 +132,8 @@ static int open_add_advice(int error)
 static int app_open_hub(struct dtss_app *app, const char *location, struct dtss_app_options *options)
 {
 	uint32_t reason = DTSS_REASON_NONE;
-	struct hub_config config = { .worker = options->worker != NULL ? options->worker : HOST_WORKER,
+	struct hub_config config = { .token = options->token,
+				     .worker = options->worker != NULL ? options->worker : HOST_WORKER,
 				     .reason = &reason };
 	char message[HUB_MESSAGE_MAX] = "";
 	int rc = app_connect(&config.wire, location, options);
