@@ -39,6 +39,10 @@
 	X(ids, TEXT(id_list), "Comma-separated list of at most 500 task IDs", NO_OPTION) \
 	X(depends_on, NUMBER(query.depends_on.v, 1, DTSS_TASK_ID_MAX), \
 	  "Only tasks that have this task as a dependency", NO_OPTION) \
+	X(parent, NUMBER(query.parent.v, 1, DTSS_TASK_ID_MAX), "Only the attached children of this job", \
+	  OPTION("parent", "ID", "select the attached children of this job")) \
+	X(ancestor, NUMBER(query.ancestor.v, 1, DTSS_TASK_ID_MAX), "Only the attached descendants of this job", \
+	  OPTION("ancestor", "ID", "select the attached descendants of this job, at any depth")) \
 	X(warnings, WORD(warnings, listing_warnings), \
 	  "yes: only tasks that have a warning, or whose indices have one", NO_OPTION) \
 	X(array, NUMBER(array, 0, DTSS_TASK_ID_MAX), "Only the indices of this task array", \

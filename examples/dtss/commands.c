@@ -116,7 +116,7 @@ const struct command commands[] = {
 	  0, INT_MAX, .run = command_eta, .flags = COMMAND_SELECTS | COMMAND_SERIAL },
 	{ "cancel", "[ID]...",
 	  "Cancel tasks and stop their processes.\n"
-	  "Select tasks by ID, with filters or with --all.",
+	  "Select tasks by ID, with filters or with --all. The attached descendants of a job are cancelled too, even if it has finished.",
 	  0, INT_MAX, .run = command_task_verb, .flags = COMMAND_SELECTS | COMMAND_CHANGES_TASKS,
 	  .task_operation = &operation_cancel },
 	{ "retry", "[ID]...",
@@ -330,7 +330,7 @@ const struct command commands[] = {
 	  0, 1, .run = command_rerun, .groups = help_rerun_groups },
 	{ "graph", "FILE|GROUP|ID",
 	  "Show the dependencies and task states of a workflow.\n"
-	  "Give a workflow file, the name of a group, or the ID of a task in a group.",
+	  "Give a workflow file, the name of a group, or the ID of a task in a group. The ID of a durable job, or of one of its descendants, shows their tree.",
 	  1, 1, .run = command_graph, .flags = COMMAND_LAST_RUN, .is_offline = graph_is_offline },
 	{ "rehearse", "",
 	  "Test on this machine whether a workflow survives crashes.\n"

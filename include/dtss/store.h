@@ -273,9 +273,10 @@ struct dtss_task_query {
 	const char *error;    /* the task's error message contains this text; ASCII case is ignored */
 	const char *arg;      /* VALUE or NAME=VALUE: the task has this argument */
 	uint64_t fingerprint; /* that of the task's error */
-	/* See dtss_durable(7). After a retry, an ID stands for every try of that job. A store is asked without these two. */
+	/* See dtss_durable(7). A job is named by the ID of its first try. A store is asked without these three. */
 	dtss_task_id parent;   /* only the attached children of this job */
 	dtss_task_id ancestor; /* only its attached descendants, at any depth */
+	uint64_t attached;     /* 1: only tasks that have a parent */
 };
 
 /* A finished task, in few words. */

@@ -104,6 +104,18 @@ static inline int query_needs_records(const struct dtss_task_query *q)
 	       q->depends_on.v != 0 || q->search != NULL;
 }
 
+/* Returns 1 if only tasks that have a parent can match. */
+static inline int query_wants_attached(const struct dtss_task_query *q)
+{
+	return q->parent.v != 0 || q->ancestor.v != 0 || q->attached != 0;
+}
+
+/* Returns an ancestor that every matching task has, or 0. */
+static inline uint64_t query_ancestor(const struct dtss_task_query *q)
+{
+	return q->parent.v != 0 ? q->parent.v : q->ancestor.v;
+}
+
 /* Returns 1 if the query has a filter set that belongs to one of the appliers, a bit set of enum query_applier. */
 static inline int query_has(const struct dtss_task_query *q, unsigned appliers)
 {
@@ -296,7 +308,7 @@ static inline int query_import(struct dtss_task_query *dst, const struct dtss_st
 	}
 	if (!(dst->flags & QUERY_HINTED)) {
 		dst->owner = NULL;
-		if (dst->flags != 0 || dst->label_count != 0 || dst->arg != NULL)
+		if (dst->flags != 0 || dst->label_count != 0 || dst->arg != NULL || query_wants_attached(dst))
 			return DTSS_E_INVALID;
 	}
 	if (query_has(dst, QUERY_BY_NODE))

@@ -41,7 +41,10 @@
 	X(LABELS, label_count, DTSS_LABELS_MAX, REQUEST_NEWS_LABELS, HINT, filter_labels(q, spec)) \
 	X(TEXT, error, WIRE_TEXT_MAX, QUERY_NEWS(0), NODE, filter_error(q->error, view)) \
 	X(TEXT, arg, WIRE_TEXT_MAX, QUERY_NEWS(0), HINT, arguments_include(spec, q->arg)) \
-	X(U64, fingerprint, 0, QUERY_NEWS(0), NODE, filter_fingerprint(q->fingerprint, view))
+	X(U64, fingerprint, 0, QUERY_NEWS(0), NODE, filter_fingerprint(q->fingerprint, view)) \
+	X(U64, parent.v, 0, QUERY_NEWS(1), HINT, filter_parent(q->parent.v, spec)) \
+	X(U64, ancestor.v, 0, QUERY_NEWS(1), HINT, filter_ancestor(q->ancestor.v, spec)) \
+	X(U64, attached, 0, QUERY_NEWS(1), HINT, !filter_parent(0, spec))
 /* clang-format on */
 
 #define QUERY_BODY (UINT64_C(1) << 32) /* It is in every request, so it is none of the 32 extension bits. */

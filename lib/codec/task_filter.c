@@ -2,6 +2,7 @@
 #include <string.h>
 #include <dtss/failure.h>
 #include "codec/query.h"
+#include "codec/task/ancestors.h"
 #include "codec/task/arguments.h"
 #include "base/size.h"
 
@@ -48,6 +49,30 @@ static int filter_dependency(uint64_t id, const struct dtss_task_spec *spec)
 {
 	for (size_t i = 0; i < spec->after_count; i++)
 		if (spec->after[i].task.v == id)
+			return 1;
+	return 0;
+}
+
+/* An older program may pass a specification that ends before the ancestors. */
+static int filter_knows_ancestors(const struct dtss_task_spec *spec)
+{
+	return spec->size > offsetof(struct dtss_task_spec, ancestors);
+}
+
+/* The ID 0 matches a task without a parent. */
+static int filter_parent(uint64_t id, const struct dtss_task_spec *spec)
+{
+	return id == (filter_knows_ancestors(spec) ? ancestors_parent(spec) : 0);
+}
+
+static int filter_ancestor(uint64_t id, const struct dtss_task_spec *spec)
+{
+	struct ancestors all;
+
+	if (!filter_knows_ancestors(spec) || ancestors_parse(spec->ancestors, &all) != DTSS_OK)
+		return 0;
+	for (size_t i = 0; i < all.count; i++)
+		if (all.ids[i] == id)
 			return 1;
 	return 0;
 }

@@ -6,7 +6,7 @@
 #include "codec/spec.h"
 
 /*
- * What the tasks of a span, SPAN_IDS ids in a row, may be found by: their names, queues, labels, workers and
+ * What the tasks of a span, SPAN_IDS ids in a row, may be found by: their names, queues, labels, workers, ancestors and
  * dependencies. It is a filter after Bloom (Communications of the ACM 13, 1970), whose bits for one word stand in one line of
  * a cache:
  *
@@ -21,7 +21,8 @@
 #define WORDS_LINES 23
 #define WORDS_BYTES (WORDS_LINES * WORDS_LINE)
 #define WORDS_MAX (2 * DTSS_LABELS_MAX) /* of the labels of one specification */
-#define WORDS_ASKED_MAX 6               /* of one query */
+#define WORDS_ASKED_MAX 7               /* of one query */
+#define WORDS_ANCESTORS_MAX (DTSS_ANCESTORS_MAX + 1)
 
 enum word_kind {
 	WORD_NAME = 1,
@@ -29,7 +30,8 @@ enum word_kind {
 	WORD_LABEL = 3,
 	WORD_WORKER = 4,
 	WORD_SIGNAL = 5, /* the engine's alone */
-	WORD_AFTER = 6   /* since release 3 */
+	WORD_AFTER = 6,  /* since release 3 */
+	WORD_ANCESTOR = 7
 };
 
 /* Eight bytes at a time, and SplitMix64's finalizer (Steele, Lea, Flood 2014). */
@@ -81,6 +83,12 @@ static inline uint64_t word_of_dependency(uint64_t id)
 	return word_end(word_mix(word_begin(WORD_AFTER)) ^ id);
 }
 
+/* The ID 0 stands for any ancestor. */
+static inline uint64_t word_of_ancestor(uint64_t id)
+{
+	return word_end(word_mix(word_begin(WORD_ANCESTOR)) ^ id);
+}
+
 static inline void words_put(uint8_t *words, uint64_t word)
 {
 	uint8_t *line = words + ((word >> 32) * WORDS_LINES >> 32) * WORDS_LINE;
@@ -116,6 +124,8 @@ static inline size_t words_of_query(const struct dtss_task_query *q, uint64_t *r
 
 	if (q->depends_on.v != 0)
 		ret_words[count++] = word_of_dependency(q->depends_on.v);
+	if (query_wants_attached(q))
+		ret_words[count++] = word_of_ancestor(query_ancestor(q));
 	if (q->name != NULL)
 		ret_words[count++] = word_of(WORD_NAME, q->name, strlen(q->name));
 	if (q->queue != NULL)
@@ -253,6 +263,71 @@ static inline int words_depend_on(const struct words_spec *s, uint64_t id)
 	return 0;
 }
 
+/* words_ancestors_text() needs ancestors to be the last field that is encoded. This fails to compile if one follows it. */
+#define WORDS_IS_AFTER_ANCESTORS(member, kind, count, bit, ...) || (bit) > 62
+typedef char words_ancestors_come_last[0 SPEC_NEWS_MAP(WORDS_IS_AFTER_ANCESTORS) ? -1 : 1];
+#undef WORDS_IS_AFTER_ANCESTORS
+
+static inline int words_is_in_id_list(uint8_t c)
+{
+	return c == ',' || (c >= '0' && c <= '9');
+}
+
+/*
+ * Returns the text of the field ancestors, or an empty one. It is read backwards from the end, so that other tasks cost next to
+ * nothing. A task that ends in another text of digits therefore seems to have ancestors too, which the node sorts out.
+ */
+static inline struct words_text words_ancestors_text(const struct words_spec *s)
+{
+	const struct words_text none = { NULL, 0 };
+	const size_t overhead = sizeof(uint32_t) + 1; /* The length precedes a string, and a NUL follows it. */
+	const uint8_t *end;
+	size_t len = 0;
+
+	if (s->rest.failed || s->rest.left <= overhead)
+		return none;
+	end = s->rest.p + s->rest.left - 1;
+	while (len < DTSS_ANCESTORS_LEN_MAX && len + overhead < s->rest.left && words_is_in_id_list(*(end - len - 1)))
+		len++;
+	if (*end != '\0' || wire_load32(end - len - sizeof(uint32_t)) != len)
+		return none;
+	return (struct words_text){ (const char *)end - len, len };
+}
+
+/* One for each ancestor, and one for having any; at most WORDS_ANCESTORS_MAX. */
+static inline size_t words_ancestors(const struct words_spec *s, uint64_t *ret_words)
+{
+	const struct words_text list = words_ancestors_text(s);
+	size_t count = 0;
+	uint64_t id = 0;
+
+	if (list.len == 0)
+		return 0;
+	ret_words[count++] = word_of_ancestor(0);
+	for (size_t i = 0; i <= list.len && count < WORDS_ANCESTORS_MAX; i++) {
+		if (i < list.len && list.text[i] != ',') {
+			id = id * 10 + (uint64_t)(list.text[i] - '0');
+			continue;
+		}
+		ret_words[count++] = word_of_ancestor(id);
+		id = 0;
+	}
+	return count;
+}
+
+/* Returns 0 if the specification certainly lacks the ancestor that the query asks for. */
+static inline int words_may_descend(const struct dtss_task_query *q, const void *spec, size_t len)
+{
+	uint64_t words[WORDS_ANCESTORS_MAX];
+	struct words_spec s;
+	size_t count = words_open(&s, spec, len) ? words_ancestors(&s, words) : 0;
+
+	while (count > 0)
+		if (words[--count] == word_of_ancestor(query_ancestor(q)))
+			return 1;
+	return 0;
+}
+
 static inline int words_in_command(const struct words_spec *s, const char *search)
 {
 	const uint64_t first = 2 * ((uint64_t)s->labels + wire_load32(s->counts + 12));
@@ -269,12 +344,14 @@ static inline int words_in_command(const struct words_spec *s, const char *searc
 	return query_in_command(search, &command);
 }
 
-/* Does it have the name, the queue, the key and the dependency that the query asks for? */
+/* Does it have the name, the queue, the key, the dependency and the ancestor that the query asks for? */
 static inline int words_match(const struct dtss_task_query *q, const void *spec, size_t len)
 {
 	struct words_spec s;
 	struct wire_in key;
 
+	if (query_wants_attached(q) && !words_may_descend(q, spec, len))
+		return 0;
 	if (q->name == NULL && q->queue == NULL && q->search == NULL && q->key == NULL && q->depends_on.v == 0)
 		return 1;
 	if (!words_open(&s, spec, len))
@@ -290,6 +367,7 @@ static inline int words_match(const struct dtss_task_query *q, const void *spec,
 /* All that it may be found by goes into the filter. */
 static inline void words_put_spec(uint8_t *words, const void *spec, size_t len)
 {
+	uint64_t ancestors[WORDS_ANCESTORS_MAX];
 	struct words_spec s;
 	const uint8_t *ids;
 	size_t i;
@@ -298,6 +376,8 @@ static inline void words_put_spec(uint8_t *words, const void *spec, size_t len)
 		return;
 	for (i = words_dependencies(&s, &ids); i > 0; i--)
 		words_put(words, word_of_dependency(wire_load64(ids + 8 * (i - 1))));
+	for (i = words_ancestors(&s, ancestors); i > 0; i--)
+		words_put(words, ancestors[i - 1]);
 	words_put(words, words_name(&s));
 	words_put(words, words_queue(&s));
 	if (s.labels > 0) { /* few have any, and their list is long */

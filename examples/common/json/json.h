@@ -202,12 +202,20 @@ extern const struct json_shape json_indices;
 
 /* json_view.c and json_worker.c: response bodies. */
 extern const struct json_shape json_task_view; /* struct json_shown */
+/* The unfinished descendants that a cancellation would reach. */
+struct json_descendants {
+	uint64_t count;
+	int is_counted; /* 0: the request is no dry run of a cancellation, and nothing is written */
+	int is_partial;
+};
+extern const struct json_shape json_descendants; /* Its members belong to the object that has it. */
 struct json_shown {
 	const struct dtss_task_view *task;
 	struct dtss_task_links links;
 	int with_payload;                    /* only in a response about a single task */
 	const struct dtss_warning *warnings; /* about the request that submitted it; at most DTSS_WARNINGS_MAX */
 	size_t warning_count;
+	struct json_descendants descendants;
 };
 extern const struct json_shape json_worker; /* struct json_shown_worker */
 struct json_shown_worker {

@@ -263,6 +263,17 @@ static void left_out_write(struct text *t, const struct json_field *field, const
 	text_truth(t, 1);
 }
 
+/* The parent is the last of the ancestors. */
+static void parent_write(struct text *t, const struct json_field *field, const void *base)
+{
+	const char *ancestors = ((const struct dtss_task_view *)base)->spec->ancestors, *comma;
+
+	if (!ancestors || !ancestors[0])
+		return;
+	comma = strrchr(ancestors, ',');
+	text_put_integer(t, field->name, strtoll(comma ? comma + 1 : ancestors, NULL, 10));
+}
+
 static const char *const task_state_names[] = { DTSS_TASK_STATE_MAP(WORD) };
 static const struct json_words task_states = WORDS(task_state_names, DTSS_TASK_BLOCKED);
 
@@ -319,6 +330,11 @@ static const struct json_field task_fields[] = {
 	  .kind = &kind_number,
 	  TASK(retry_of),
 	  .about = "ID of the task that this task is a retry of" },
+	{ .name = "parent",
+	  .kind = &kind_number,
+	  .write = parent_write,
+	  .max = DTSS_TASK_ID_MAX,
+	  .about = "ID of the first try of the job to which this task is attached" },
 	{ .name = "stopping",
 	  .kind = &kind_truth,
 	  TASK(stopping),
@@ -340,6 +356,33 @@ static void progress_write(struct text *t, const struct json_field *field, const
 {
 	if (((const struct json_shown *)base)->links.progress.message)
 		kind_object.write(t, field, base);
+}
+
+static void descendants_write(struct text *t, const struct json_field *field, const void *base)
+{
+	const struct json_descendants *descendants = base;
+
+	if (descendants->is_counted)
+		text_put_integer(t, field->name, (int64_t)descendants->count);
+}
+
+static const struct json_field descendants_fields[] = {
+	{ .name = "descendants",
+	  .kind = &kind_number,
+	  .write = descendants_write,
+	  JSON_AT(struct json_descendants, count),
+	  .about = "In a dry run of a cancellation: number of unfinished descendants that would be cancelled too" },
+	{ .name = "descendants_partial",
+	  .kind = &kind_truth,
+	  JSON_AT(struct json_descendants, is_partial),
+	  .about = "True if a cell is missing or time ran out, so that descendants is a lower bound" },
+};
+const struct json_shape json_descendants = { JSON_SHAPE(NULL, descendants_fields, struct json_descendants),
+					     .tolerant = 1 };
+
+static void shown_descendants_write(struct text *t, const struct json_field *field, const void *base)
+{
+	json_write_members(t, field->of, &((const struct json_shown *)base)->descendants);
 }
 
 static const struct json_field task_view_fields[] = {
@@ -377,6 +420,7 @@ static const struct json_field task_view_fields[] = {
 	  .kind = &kind_text,
 	  .write = json_task_fingerprint_write,
 	  .about = "Identifies the group of that error; see GET /errors" },
+	{ .write = shown_descendants_write, .of = &json_descendants },
 };
 const struct json_shape json_task_view = { JSON_SHAPE("Task", task_view_fields, struct json_shown), .tolerant = 1 };
 

@@ -45,7 +45,10 @@
 #define DEPENDENTS_PARENTS_MAX 200 /* retried tasks whose finished dependents are looked up */
 #define DEPENDENTS_MS_MAX 2000     /* for all of those lookups */
 #define DEPENDENTS_NAMED_MAX 10
-#define SHOW_ELEMENTS_MAX 20 /* dependencies that dtss show lists on a terminal */
+#define CHILDREN_COUNTED_MAX 10000     /* by dtss show, in ten requests */
+#define DESCENDANTS_COUNTED_MAX 100000 /* by a dry run of dtss cancel with IDs */
+#define GRAPH_JOBS_MAX 5000            /* in a tree of jobs; the graph of a workflow in the web UI has as many */
+#define SHOW_ELEMENTS_MAX 20           /* dependencies that dtss show lists on a terminal */
 #define MERGE_TASKS_MAX 200  /* that are followed together: each takes a process, and a descriptor of the usual 1,024 */
 #define MERGE_ASK_MS 100     /* between two looks for further tasks to follow */
 #define MERGE_LINE_MAX 65536 /* longer ones are cut in two */

@@ -22,12 +22,13 @@ static int follow_count_gap(struct follow *f)
 	return 1;
 }
 
-/* Damaged output stays damaged, so the request is not repeated. */
-static void follow_note_damage(struct follow *f, const char *body, size_t len)
+/* Damaged output stays damaged, and a denial stays too, so the request is not repeated. */
+static void follow_note_refusal(struct follow *f, const char *body, size_t len)
 {
 	json_t *problem = json_loadb(body, len, 0, NULL);
+	const char *code = task_text(problem, "code");
 
-	f->refused = strcmp(task_text(problem, "code"), "CORRUPT") == 0;
+	f->refused = strcmp(code, "CORRUPT") == 0 || strcmp(code, "DENIED") == 0;
 	if (f->refused)
 		say("%s", task_text(problem, "error"));
 	json_decref(problem);
@@ -40,8 +41,8 @@ static size_t follow_receive(char *data, size_t one, size_t count, void *ctx)
 	long status = 0;
 
 	(void)curl_easy_getinfo(f->easy, CURLINFO_RESPONSE_CODE, &status);
-	if (status == 500 && !f->refused)
-		follow_note_damage(f, data, len);
+	if ((status == 500 || status == 403) && !f->refused)
+		follow_note_refusal(f, data, len);
 	if (status != 200)
 		return len; /* an error's text */
 	if (f->len > 0) {

@@ -113,16 +113,21 @@ int history_print(const struct cli *cli, const json_t *task)
 	const json_int_t id = task_number(task, "id");
 	struct call call = { .quiet = 1 };
 	char path[96];
+	size_t count = 0;
 	int rc = 0;
 
 	snprintf(path, sizeof path, STEPS_PATH, (long long)id);
-	if (may_have_steps(task) && (rc = fetch(cli, &call, path)) == 1)
+	if (may_have_steps(task) && (rc = fetch(cli, &call, path)) == 1) {
 		print_steps(id, call.json);
+		count += json_array_size(json_object_get(call.json, "steps"));
+	}
 	snprintf(path, sizeof path, MAILBOX_PATH, (long long)id);
-	if (rc >= 0 && (rc = fetch(cli, &call, path)) == 1)
+	if (rc >= 0 && (rc = fetch(cli, &call, path)) == 1) {
 		print_mailbox(cli, id, call.json);
+		count += json_array_size(json_object_get(call.json, "waits"));
+	}
 	call_fini(&call);
-	return rc < 0 ? -1 : 0;
+	return rc < 0 ? -1 : (int)count;
 }
 
 /* Returns 1 if a shell and dtss send take the name as it is. */

@@ -12,6 +12,7 @@
 #include "dtss/client/prefetch.h"
 #include "dtss/output/span.h"
 #include "dtss/output/table.h"
+#include "dtss/tasks/children.h"
 #include "dtss/tasks/columns.h"
 #include "dtss/tasks/history.h"
 #include "dtss/tasks/warnings.h"
@@ -441,8 +442,11 @@ static int print_task(const struct cli *cli, json_t *task)
 	print_digests(json_object_get(task, "attempts"));
 	print_usage(json_object_get(task, "attempts"));
 	rc = history_print(cli, task);
+	/* A durable job records its submits as steps, so a plain job needs no search. */
+	if ((rc > 0 && task_is_function(task)) || json_object_get(task, "parent"))
+		children_print(cli, task);
 	print_attempts(cli, json_object_get(task, "attempts"));
-	return rc;
+	return rc < 0 ? -1 : 0;
 }
 
 /* A pipe gets the payload unchanged. Returns 0, or -1 after printing an error. */

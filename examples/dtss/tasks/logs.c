@@ -128,7 +128,34 @@ static int stream_count(const struct cli *cli)
 	return cli->terminal && !cli->from_stderr ? 2 : 1;
 }
 
-/* Prints the first or second of those streams, and leaves it in call. Otherwise like fetch_log(). */
+/*
+ * The log of a function job is mostly on its standard error. Where that does not follow standard output, which may be data, it
+ * goes to our own standard error.
+ */
+static int passes_stderr(const struct cli *cli, const json_t *task)
+{
+	return task_is_function(task) && !cli->terminal && !cli->from_stderr;
+}
+
+/* Does that, and leaves the stream in call. Otherwise like fetch_log(). */
+static int pass_stderr(const struct cli *cli, struct call *call, json_int_t id, uint64_t attempt, uint64_t *ret_end)
+{
+	const int had_gap = has_gap;
+	struct cli one = *cli;
+	size_t at;
+
+	one.from_stderr = 1;
+	fflush(stdout);
+	if (fetch_log(&one, call, id, attempt, ret_end) != 0)
+		return -1;
+	has_gap = had_gap; /* A log need not be whole. */
+	at = cli->tail ? tail_at(call->text, call->len, cli->tail) : 0;
+	if (at < call->len)
+		fwrite(call->text + at, 1, call->len - at, stderr);
+	return 0;
+}
+
+/* Prints the first or second of the streams of stream_count(), and leaves it in call. Otherwise like fetch_log(). */
 static int print_stream(const struct cli *cli, struct call *call, json_int_t id, uint64_t attempt, int is_second,
 			uint64_t *ret_end)
 {
@@ -268,7 +295,7 @@ static int follow(struct cli *cli, struct call *call, json_int_t id)
 		.streams = cli->from_stderr ? WATCH_STDERR : WATCH_STDOUT | (cli->terminal ? WATCH_STDERR : 0),
 		.to_stdout = 1,
 	};
-	int is_wrong = 0;
+	int is_wrong = 0, is_passing;
 	json_t *end;
 
 	plan.ret_is_wrong = prints_data(cli) ? &is_wrong : NULL;
@@ -280,6 +307,9 @@ static int follow(struct cli *cli, struct call *call, json_int_t id)
 		return follow_array(cli, id);
 	if (cli->json)
 		return print_records(cli, call->json);
+	is_passing = passes_stderr(cli, call->json);
+	plan.streams |= is_passing ? WATCH_STDERR : 0;
+	plan.to_stdout = !is_passing;
 	if (plan.attempt == 0 && !cli->new_tasks)
 		plan.attempt = (unsigned)json_array_size(json_object_get(call->json, "attempts"));
 	if (cli->tail && plan.attempt) {
@@ -290,6 +320,9 @@ static int follow(struct cli *cli, struct call *call, json_int_t id)
 				return CLI_FAILED;
 			ended |= call->left_out != 0;
 		}
+		if (is_passing && pass_stderr(cli, call, id, plan.attempt, &plan.offsets[1]) != 0)
+			return CLI_FAILED;
+		ended |= call->left_out != 0;
 		if (ended && (final || plan.one_attempt))
 			return CLI_OK;
 		if (ended)
@@ -300,7 +333,7 @@ static int follow(struct cli *cli, struct call *call, json_int_t id)
 	end = watch_task(cli, &plan);
 	if (json_array_size(json_object_get(end, "attempts")) == 0 || task_gave_up(end))
 		tell_elsewhere(end);
-	else if (task_words(end)[0])
+	else if (task_words(end)[0] && !is_passing)
 		(void)hint_stderr(cli, id);
 	json_decref(end);
 	return end && !is_wrong ? CLI_OK : CLI_FAILED;
@@ -322,7 +355,7 @@ static void hint_buffering(const json_t *task)
 /* Explains output that is empty, or that of a failure. */
 static void print_hints(const struct cli *cli, const json_t *task, size_t len)
 {
-	if ((len == 0 || task_words(task)[0]) && hint_stderr(cli, task_number(task, "id")))
+	if ((len == 0 || task_words(task)[0]) && !task_is_function(task) && hint_stderr(cli, task_number(task, "id")))
 		return;
 	/* A group includes the indices of its arrays. */
 	if (len == 0 && !(json_object_get(cli->given, "group") && task_is_array(task)))
@@ -349,7 +382,8 @@ static int print_log(struct cli *cli, struct call *call, json_int_t id)
 	const int must_be_whole = prints_data(cli) && !cli->tail;
 	uint64_t end;
 	size_t len = 0;
-	int needs_hints;
+	struct call errors = { 0 };
+	int rc = 0;
 
 	if (cli->json)
 		return call_ask_task(cli, call, id) == 0 ? print_records(cli, call->json) : CLI_FAILED;
@@ -359,13 +393,18 @@ static int print_log(struct cli *cli, struct call *call, json_int_t id)
 			return CLI_FAILED;
 		len += call->len;
 	}
-	needs_hints = len == 0 || cli->operand_count <= 1;
-	if (!needs_hints && !must_be_whole)
+	if (len > 0 && cli->operand_count > 1 && (cli->terminal || cli->from_stderr))
 		return CLI_OK;
 	call->quiet = !must_be_whole;
 	if (call_ask_task(cli, call, id) != 0)
 		return must_be_whole ? CLI_FAILED : CLI_OK;
-	if (needs_hints)
+	if (passes_stderr(cli, call->json))
+		rc = pass_stderr(cli, &errors, id, cli->attempt, &end);
+	len += errors.len;
+	call_fini(&errors);
+	if (rc != 0)
+		return CLI_FAILED;
+	if (len == 0 || cli->operand_count <= 1)
 		print_hints(cli, call->json, len);
 	return must_be_whole && is_wrong_data(cli, call->json) ? CLI_FAILED : CLI_OK;
 }
@@ -414,13 +453,14 @@ static void prefetch_rest(const struct cli *cli, json_int_t id, const char *path
 /* Queues the requests of fetch_log() for a task. Only print_records() names the last attempt. */
 static void prefetch_logs(const struct cli *cli, json_int_t id, const char *path, const struct call *response)
 {
-	json_t *task = cli->json ? json_loadb(response->text, response->len, 0, NULL) : NULL;
-	const uint64_t attempt = cli->attempt ? cli->attempt : json_array_size(json_object_get(task, "attempts"));
+	json_t *task = json_loadb(response->text, response->len, 0, NULL);
+	const uint64_t last = cli->json ? json_array_size(json_object_get(task, "attempts")) : 0;
+	const uint64_t attempt = cli->attempt ? cli->attempt : last;
+	const int wants_stderr = cli->from_stderr || cli->json || cli->terminal || task_is_function(task);
 	char log[LOG_PATH_MAX];
 
 	(void)path;
-	for (int is_stderr = cli->from_stderr; is_stderr <= (cli->from_stderr || cli->json || cli->terminal);
-	     is_stderr++) {
+	for (int is_stderr = cli->from_stderr; is_stderr <= wants_stderr; is_stderr++) {
 		log_path(log, id, is_stderr, attempt);
 		prefetch_get(prefetch_rest, id, "%s&whole=1", log);
 	}

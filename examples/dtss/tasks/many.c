@@ -10,6 +10,7 @@
 #include "dtss/output/live.h"
 #include "dtss/select/group.h"
 #include "dtss/select/indices.h"
+#include "dtss/tasks/children.h"
 #include "dtss/tasks/dependents.h"
 #include "dtss/tasks/followers.h"
 #include "dtss/tasks/rerun_hint.h"
@@ -27,8 +28,10 @@ struct many {
 	json_int_t done;
 	json_int_t left;
 	json_int_t started;
-	char argument[32]; /* a further query parameter, with its "&" */
-	json_int_t meant;  /* how many it will be; 0: nobody wants to see that */
+	json_int_t descendants; /* that a dry run of a cancellation has counted */
+	int is_partial;         /* 1: there may be more of them */
+	char argument[32];      /* a further query parameter, with its "&" */
+	json_int_t meant;       /* how many it will be; 0: nobody wants to see that */
 };
 
 const struct task_operation operation_cancel = { "cancel", "cancelled", MANY_FEW, .live = 1 };
@@ -45,7 +48,9 @@ static void add(struct many *m, const json_t *answer)
 	m->found += task_number(answer, "found");
 	m->done += task_number(answer, "done");
 	m->left += task_number(answer, "left");
-	m->started += task_number(answer, "started");
+	m->started += json_integer_value(json_object_get(answer, "started"));
+	m->descendants += json_integer_value(json_object_get(answer, "descendants"));
+	m->is_partial |= json_is_true(json_object_get(answer, "descendants_partial"));
 }
 
 static void show(const struct many *m)
@@ -204,26 +209,37 @@ static void print(const struct cli *cli, const struct many *m)
 	if (!cli->json) {
 		printf("%lld %s %s%s\n", (long long)(cli->dry_run ? m->found : m->done),
 		       tasks(cli->dry_run ? m->found : m->done), cli->dry_run ? "would be " : "", m->verb->would);
+		children_print_cancelled(m->descendants, m->is_partial);
 		return;
 	}
 	sum = json_pack("{s:I s:I s:I}", "found", m->found, "done", m->done, "left", m->left);
 	if (m->started > 0)
 		json_object_set_new(sum, "started", json_integer(m->started));
+	if (m->descendants > 0)
+		json_object_set_new(sum, "descendants", json_integer(m->descendants));
+	if (m->is_partial)
+		json_object_set_new(sum, "descendants_partial", json_true());
 	print_json(sum);
 	json_decref(sum);
 }
 
 /* Who cannot answer, such as a script, is not asked. */
-static int is_meant(const struct cli *cli, const struct task_operation *verb, json_int_t found)
+static int is_meant(const struct cli *cli, const struct many *m)
 {
-	char answer[16] = "";
+	const json_int_t total = m->found + m->descendants;
+	char answer[16] = "", what[SENTENCE_MAX];
+	const int len = snprintf(what, sizeof what, "%lld %s", (long long)m->found, tasks(m->found));
 
-	if (found <= verb->few || cli->yes || !isatty(STDIN_FILENO)) {
-		if (found > MANY_FEW)
-			say("%lld tasks will be %s", (long long)found, verb->would);
+	if (m->descendants > 0)
+		snprintf(what + len, sizeof what - (size_t)len, " and %s%lld unfinished %s",
+			 m->is_partial ? "at least " : "", (long long)m->descendants,
+			 m->descendants == 1 ? "descendant" : "descendants");
+	if (total <= m->verb->few || cli->yes || !isatty(STDIN_FILENO)) {
+		if (total > MANY_FEW)
+			say("%s will be %s", what, m->verb->would);
 		return 1;
 	}
-	fprintf(stderr, "dtss: %lld %s will be %s. Continue? [y/N] ", (long long)found, tasks(found), verb->would);
+	fprintf(stderr, "dtss: %s will be %s. Continue? [y/N] ", what, m->verb->would);
 	if (fgets(answer, sizeof answer, stdin) && (answer[0] == 'y' || answer[0] == 'Y'))
 		return 1;
 	say("aborted; no task was changed");
@@ -258,7 +274,7 @@ static int run(struct cli *cli, struct many m)
 	if (!cli->dry_run && live_is_on()) { /* who sits there can still stop it */
 		if (ask(cli, &before, 1) != 0)
 			return CLI_FAILED;
-		if (!is_meant(cli, m.verb, before.found))
+		if (!is_meant(cli, &before))
 			return CLI_FAILED;
 		m.meant = before.found;
 	}

@@ -8,6 +8,7 @@
 #include "dtss/client/again.h"
 #include "dtss/client/filter.h"
 #include "dtss/client/prefetch.h"
+#include "dtss/tasks/children.h"
 #include "dtss/tasks/dependents.h"
 #include "dtss/tasks/many.h"
 #include "dtss/tasks/order.h"
@@ -187,7 +188,12 @@ static int remove_indices(struct cli *cli)
 /* The user may have seen the task waiting a moment ago. */
 static int report_start(struct cli *cli, json_int_t id, const struct call *call)
 {
-	(void)cli;
+	const char *state = task_text(call->json, "state");
+
+	if (cli->command->task_operation == &operation_cancel && task_is_final(call->json) &&
+	    children_are_possible(call->json) && strcmp(state, "cancelled") != 0)
+		say("task %lld had already finished (state: %s); its unfinished descendants are cancelled",
+		    (long long)id, state);
 	if (json_is_true(json_object_get(call->json, "stopping")))
 		say("task %lld %s started, and is being stopped", (long long)id,
 		    task_text(call->json, "started_at")[0] ? "had already" : "may have");
@@ -206,6 +212,8 @@ int command_task_verb(struct cli *cli)
 		return options_refuse(cli->program, "--set cannot be combined with --set-args");
 	if (cli->operand_count == 0)
 		return many_run(cli);
+	if (cli->dry_run && op == &operation_cancel)
+		return children_cancel_dry_run(cli);
 	if (cli->dry_run)
 		return each_task(cli, "GET", "", verb_would);
 	if (op->removes && remove_indices(cli) != CLI_OK)

@@ -62,6 +62,11 @@ const char *task_substitute(const json_t *task)
 	return reason == DTSS_REASON_MARKED || reason == DTSS_REASON_DROPPED ? short_name(reason) : "";
 }
 
+int task_is_function(const json_t *task)
+{
+	return json_array_size(json_object_get(task, "argv")) == 0 && !json_object_get(task, "image");
+}
+
 const char *task_exception(const json_t *task)
 {
 	const int is_function = json_array_size(json_object_get(task, "argv")) == 0 && !json_task_has_image(task);

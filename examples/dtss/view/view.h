@@ -13,6 +13,8 @@ int task_status(const json_t *task, char *sentence, size_t cap);
 uint32_t task_reason(const json_t *object);
 /* Returns "marked" or "dropped" if the scheduler finished the task that way without running it, and otherwise "". */
 const char *task_substitute(const json_t *task);
+/* Returns 1 if the task has no command, so that a function of an application runs it. */
+int task_is_function(const json_t *task);
 /* Returns the error of a function job whose last attempt raised an exception, and otherwise "". */
 const char *task_exception(const json_t *task);
 /* "exit 7", "signal 9", "lost", or "" for what has not ended. object is a task or an attempt. */

@@ -30,7 +30,7 @@ static void nodes_new(struct graph *g, size_t count)
 		abort();
 }
 
-static void graph_fini(struct graph *g)
+void graph_fini(struct graph *g)
 {
 	for (size_t i = 0; i < g->count; i++)
 		free(g->nodes[i].edges);
@@ -199,8 +199,7 @@ static int add(void *ctx, json_t *task)
 	return group_is_last(task) ? json_array_append(found->lasts, task) : place(found, task);
 }
 
-/* How it stands, beside its state. */
-static void add_words(struct graph_node *n, const json_t *task)
+void graph_add_words(struct graph_node *n, const json_t *task)
 {
 	const int failed = strncmp(n->state, "failed", strlen("failed")) == 0;
 	const int64_t span_ns = task_runtime_ns(task);
@@ -269,7 +268,7 @@ static int graph_group(struct cli *cli, const char *name)
 		sort_by_dependencies(&found);
 		fill(&g, tasks, index, by_id);
 		for (size_t i = 0; i < g.count; i++) {
-			add_words(&g.nodes[i], json_array_get(tasks, i));
+			graph_add_words(&g.nodes[i], json_array_get(tasks, i));
 			group_recount(json_object_get(call.json, "tasks"), g.nodes[i].task);
 		}
 		group_counts(call.json, counts, sizeof counts);
@@ -285,22 +284,26 @@ static int graph_group(struct cli *cli, const char *name)
 	return rc == 0 ? CLI_OK : CLI_FAILED;
 }
 
-/* Of a task, that to which it belongs. */
+/* Draws the tree of jobs to which a task belongs, or else its group. */
 static int graph_task(struct cli *cli, const char *text)
 {
 	json_int_t id = operand_id(cli, text);
 	struct call call = { 0 };
 	char group[DTSS_LABEL_VALUE_LEN_MAX + 1] = "";
+	int rc;
 
 	if (id == 0 || call_ask_task(cli, &call, id) != 0) {
 		call_fini(&call);
 		return CLI_FAILED;
 	}
 	snprintf(group, sizeof group, "%s", task_text(json_object_get(call.json, "labels"), DTSS_LABEL_GROUP));
+	rc = graph_jobs(cli, call.json);
 	call_fini(&call);
+	if (rc != 0)
+		return rc > 0 ? CLI_OK : CLI_FAILED;
 	if (group[0])
 		return graph_group(cli, group);
-	say("task %lld is not in a group", (long long)id);
+	say("task %lld is not in a group, and has no parent or children", (long long)id);
 	return CLI_FAILED;
 }
 

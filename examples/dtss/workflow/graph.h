@@ -31,5 +31,11 @@ struct graph {
 
 /* Prints a tree, DOT or JSON, as the options select. */
 void graph_print(const struct cli *cli, struct graph *g);
+/* Frees the nodes and their edges. */
+void graph_fini(struct graph *g);
+/* Describes a submitted task beside its state: how long it has run, and how it has ended. n->state must be set. */
+void graph_add_words(struct graph_node *n, const json_t *task);
+/* Prints the tree of attached jobs that has this task, and returns 1. Returns 0 if it is in none, or -1 after printing an error. */
+int graph_jobs(const struct cli *cli, json_t *task);
 
 #endif

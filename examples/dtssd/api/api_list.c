@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "dtssd/lists/merged.h"
+#include "dtssd/lists/relatives.h"
 
 /* Lists of tasks. What is asked for lives as long as the exchange. */
 
@@ -211,12 +212,19 @@ const struct json_shape api_list_query = { JSON_SHAPE("ListQuery", query_fields,
 
 /* ---- asking ---- */
 
-static void ask_list(struct exchange *x)
+static void ask_page(struct exchange *x)
 {
 	const struct listing *l = x->state;
 	struct dtss_request request = { .type = DTSS_REQUEST_FIND, .u.find = &l->query, .cursor = l->cursor };
 
 	exchange_fetch(x, &request, list_answered);
+}
+
+static void ask_list(struct exchange *x)
+{
+	struct listing *l = x->state;
+
+	relatives_resolve(x, &l->query, ask_page);
 }
 
 /* The last task of the page before: where it stands in a list by time is when it finished. */

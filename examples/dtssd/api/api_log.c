@@ -322,6 +322,8 @@ static void check_answered(struct exchange *x, const struct dtss_answer *answer)
 	check_keep(f, answer);
 	if (answer->result == DTSS_E_CORRUPT) {
 		reply_damage(x, "output");
+	} else if (answer->result == DTSS_E_DENIED) {
+		reply_refusal(x, answer, "output");
 	} else if (has_more && !f->checks_rest) {
 		f->stored = f->checked += answer->u.log.len;
 		/* The store verifies a whole stored chunk for each read, so large reads are much cheaper. */

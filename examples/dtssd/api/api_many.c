@@ -7,6 +7,7 @@
 #include <string.h>
 #include "common/json/json_warning.h"
 #include "dtssd/lists/merged.h"
+#include "dtssd/lists/relatives.h"
 
 /*
  * A verb on all tasks that filters let through. The node answers in between, so that nobody waits for long; then "next" is to
@@ -25,6 +26,7 @@ struct progress {
 	int whole;
 	const struct dtss_warning *warnings; /* for the schema; warnings_append() writes them */
 	size_t warning_count;
+	struct json_descendants descendants;
 };
 
 struct many {
@@ -34,6 +36,9 @@ struct many {
 	uint32_t dry_run;
 	uint32_t all;
 	int whole; /* 1: The cursor followed a "~". */
+	/* The response, while the descendants are counted. */
+	struct progress progress;
+	char cursor[CURSOR_LEN_MAX + 1];
 };
 
 static const char *const choices[] = { "no", "yes" };
@@ -96,6 +101,11 @@ static void start_write(struct text *t, const struct json_field *field, const vo
 	text_put_string(t, field->name, start);
 }
 
+static void descendants_write(struct text *t, const struct json_field *field, const void *base)
+{
+	json_write_members(t, field->of, &((const struct progress *)base)->descendants);
+}
+
 #define COUNT(member) .name = #member, .kind = &kind_number, JSON_AT(struct dtss_many_done, member)
 
 static const struct json_field done_fields[] = {
@@ -105,6 +115,7 @@ static const struct json_field done_fields[] = {
 	  .about = "Number of matching tasks left alone because their state had changed in the meantime" },
 	{ COUNT(started),
 	  .about = "Number of matching tasks that had already started when the operation reached them" },
+	{ .write = descendants_write, .of = &json_descendants },
 	{ .name = "next",
 	  .kind = &kind_text,
 	  .write = next_write,
@@ -124,12 +135,30 @@ static const struct json_field done_fields[] = {
 };
 const struct json_shape api_many_done = { JSON_SHAPE("ManyDone", done_fields, struct progress), .tolerant = 1 };
 
+static void many_counted(struct exchange *x, struct json_descendants descendants)
+{
+	struct many *m = x->state;
+
+	m->progress.descendants = descendants;
+	reply_object(x, MHD_HTTP_OK, &api_many_done, &m->progress);
+}
+
+/* A descendant can have selected ancestors in several parts of a dry run, so only the last part counts descendants. */
 static void many_answered(struct exchange *x, const struct dtss_answer *answer)
 {
-	const struct many *m = x->state;
+	const char *cursor = merged_answer(x).cursor;
+	struct many *m = x->state;
 
-	reply_object(x, MHD_HTTP_OK, &api_many_done,
-		     &(struct progress){ *answer->u.many, merged_answer(x).cursor, m->whole, NULL, 0 });
+	m->progress = (struct progress){ .done = *answer->u.many, .cursor = cursor, .whole = m->whole };
+	if (!m->dry_run || m->many.verb != DTSS_REQUEST_CANCEL || answer->u.many->more) {
+		reply_object(x, MHD_HTTP_OK, &api_many_done, &m->progress);
+		return;
+	}
+	if (cursor) {
+		snprintf(m->cursor, sizeof m->cursor, "%s", cursor);
+		m->progress.cursor = m->cursor;
+	}
+	relatives_count_below_matches(x, &m->listing.query, many_counted);
 }
 
 /* ---- what is to be done ---- */
@@ -191,10 +220,17 @@ static int many_after(struct exchange *x, const char *text, struct many *m)
 	return 0;
 }
 
+static void many_ask(struct exchange *x)
+{
+	const struct many *m = x->state;
+	struct dtss_request request = { .type = DTSS_REQUEST_MANY, .u.many = &m->many, .cursor = m->listing.cursor };
+
+	exchange_fetch(x, &request, many_answered);
+}
+
 void api_tasks_verb(struct exchange *x)
 {
 	struct many *m = exchange_state(x, sizeof *m, free);
-	struct dtss_request request = { .type = DTSS_REQUEST_MANY };
 
 	if (!m || exchange_query(x, m) != 0 || many_check(x, m) != 0 || listing_read(x, &m->listing) != 0 ||
 	    many_check_zeros(x, &m->listing) != 0 || many_after(x, m->after, m) != 0)
@@ -203,7 +239,5 @@ void api_tasks_verb(struct exchange *x)
 	m->many.verb = x->route->verb;
 	m->many.flags = m->dry_run ? DTSS_MANY_COUNT : 0;
 	m->many.query = &m->listing.query;
-	request.u.many = &m->many;
-	request.cursor = m->listing.cursor;
-	exchange_fetch(x, &request, many_answered);
+	relatives_resolve(x, &m->listing.query, many_ask);
 }

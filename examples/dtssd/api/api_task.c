@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "dtssd/api/past.h"
+#include "dtssd/lists/relatives.h"
 #include "dtssd/relay/proxy.h"
 #include "dtssd/http/warnings.h"
 
@@ -124,10 +125,78 @@ static void verb_answered(struct exchange *x, const struct dtss_answer *answer)
 		exchange_ask(x, &request, answer->result == 0 ? get_answered : ended_answered);
 }
 
+/* ---- a cancellation, and its dry run ---- */
+
+static const char *const dry_run_names[] = { "no", "yes" };
+static const struct json_words dry_run_words = { dry_run_names, 0, 2 };
+static const struct json_field cancel_fields[] = {
+	{ .name = "dry_run",
+	  .kind = &kind_word,
+	  .words = &dry_run_words,
+	  .size = sizeof(uint32_t),
+	  .about = "Set to yes to count the task's unfinished descendants without cancelling anything" },
+};
+const struct json_shape api_cancel_query = { JSON_SHAPE("CancelQuery", cancel_fields, uint32_t) };
+
+static void dry_run_answered(struct exchange *x, const struct dtss_answer *answer)
+{
+	const struct json_descendants *descendants = x->state;
+	const int reaches_nothing = descendants->count == 0 && !descendants->is_partial;
+	struct json_shown shown;
+
+	if (answer->result != 0 || (dtss_task_state_terminal(answer->u.task->state) && reaches_nothing)) {
+		ended_answered(x, answer);
+		return;
+	}
+	shown = shown_task(x, answer->u.task, 0);
+	shown.descendants = *descendants;
+	reply_object(x, MHD_HTTP_OK, &json_task_view, &shown);
+}
+
+static void dry_run_counted(struct exchange *x, struct json_descendants counted)
+{
+	struct json_descendants *descendants = exchange_state(x, sizeof *descendants, free);
+
+	if (!descendants)
+		return;
+	*descendants = counted;
+	ask_task(x, DTSS_REQUEST_GET, dry_run_answered);
+}
+
+static void dry_run_found(struct exchange *x, const struct dtss_answer *answer)
+{
+	if (answer->result != 0)
+		refuse_task(x, answer);
+	else if (!dtss_principal_may_task(x->principal, DTSS_RIGHT_CONTROL, answer->u.task))
+		reply_error(x, DTSS_E_DENIED, "permission denied: the caller may not cancel task %s", x->segment);
+	else
+		relatives_count_below_task(x, answer->u.task, dry_run_counted);
+}
+
+/* An empty parameter reads as absent, which would turn a dry run into a cancellation. */
+static enum MHD_Result refuse_empty_dry_run(void *x, enum MHD_ValueKind kind, const char *name, const char *value)
+{
+	(void)kind;
+	if (strcmp(name, "dry_run") != 0 || (value && value[0]))
+		return MHD_YES;
+	reply_field(x, DTSS_E_INVALID, name, "yes or no");
+	return MHD_NO;
+}
+
 void api_task_cancel(struct exchange *x)
 {
-	ask_task(x, DTSS_REQUEST_CANCEL, verb_answered);
+	uint32_t dry_run = 0;
+
+	exchange_each(x, MHD_GET_ARGUMENT_KIND, refuse_empty_dry_run, x);
+	if (x->status || exchange_query(x, &dry_run) != 0)
+		return;
+	if (dry_run)
+		ask_task(x, DTSS_REQUEST_GET, dry_run_found);
+	else
+		ask_task(x, DTSS_REQUEST_CANCEL, verb_answered);
 }
+
+/* ---- the other operations ---- */
 
 void api_task_hold(struct exchange *x)
 {

@@ -34,10 +34,23 @@ static int is_retry_option(const char *name)
 	return has_field(&api_many_ended_query, name) || has_field(&json_task, name) || has_field(&api_rerun, name);
 }
 
+/* Returns 1 for "dry_run" in any style, such as "dryRun" or "DRY-RUN". check_words() splits the latter, so "dry" counts too. */
+static int names_dry_run(const char *name)
+{
+	char letters[sizeof "dryrun" + 1];
+	size_t len = 0;
+
+	for (; *name && len < sizeof letters - 1; name++)
+		if (isalnum((unsigned char)*name))
+			letters[len++] = (char)tolower((unsigned char)*name);
+	letters[len] = '\0';
+	return strcmp(letters, "dryrun") == 0 || strcmp(letters, "dry") == 0;
+}
+
 /* A body with the ID of the path is the task as the client has read it, so its fields are no options. */
 static int is_option(const struct route *route, const char *name, int repeats_task)
 {
-	if (strcmp(name, "dry_run") == 0 && strcmp(route->method, "POST") == 0)
+	if (names_dry_run(name) && strcmp(route->method, "POST") == 0)
 		return 1;
 	return has_field(route->query, name) ||
 	       (route->handle == api_task_retry && !repeats_task && is_retry_option(name));

@@ -429,7 +429,7 @@ void api_task_release(struct exchange *x);
 void api_task_promote(struct exchange *x);
 void api_task_priority(struct exchange *x);
 void api_task_timeout(struct exchange *x);
-extern const struct json_shape api_priority, api_timeout;
+extern const struct json_shape api_cancel_query, api_priority, api_timeout;
 void api_workers_list(struct exchange *x);
 void api_worker_verb(struct exchange *x);
 void api_worker_poll(struct exchange *x);

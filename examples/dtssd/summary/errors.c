@@ -4,6 +4,7 @@
 #include "common/json/json_payload.h"
 #include "common/json/json_reason.h"
 #include "dtssd/lists/listing.h"
+#include "dtssd/lists/relatives.h"
 #include "dtssd/http/cell_headers.h"
 #include "dtssd/summary/scan.h"
 
@@ -185,6 +186,19 @@ static void read_unfinished(struct exchange *x, struct scan *scan)
 		scan_start(x);
 }
 
+static void read_finished(struct exchange *x)
+{
+	struct scan *scan = x->state;
+	const struct errors *e = scan->context;
+
+	scan->query = e->listing.query;
+	scan->query.states &= ~STATES_UNFINISHED;
+	if (scan->query.states == 0)
+		read_unfinished(x, scan);
+	else
+		scan_start(x);
+}
+
 void api_errors_list(struct exchange *x)
 {
 	struct scan *scan = scan_new(x);
@@ -203,10 +217,5 @@ void api_errors_list(struct exchange *x)
 	scan->page_size = ERRORS_PAGE;
 	scan->judge = count_task;
 	scan->finish = read_unfinished;
-	scan->query = e->listing.query;
-	scan->query.states &= ~STATES_UNFINISHED;
-	if (scan->query.states == 0)
-		read_unfinished(x, scan);
-	else
-		scan_start(x);
+	relatives_resolve(x, &e->listing.query, read_finished);
 }

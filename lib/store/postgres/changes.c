@@ -113,22 +113,26 @@ static void add_hash(struct pg_param *hashes, uint64_t hash)
 					    (int64_t)hash));
 }
 
-/* The hashes of labels and dependencies. Arrays cannot be nested, so an array gets them as text, and a row as an array. */
+/* The hashes of labels, dependencies and ancestors. Arrays cannot be nested, so an array gets them as text, and a row as an array. */
 static int add_labels(struct pg_param *to, const struct words_spec *spec)
 {
-	uint64_t words[WORDS_MAX];
+	uint64_t words[WORDS_MAX], ancestors[WORDS_ANCESTORS_MAX];
 	struct pg_param hashes = { 0 };
 	const uint8_t *ids;
 	size_t count = spec->labels > 0 ? words_labels(spec, words) : 0, dependencies = words_dependencies(spec, &ids);
+	const size_t ancestor_count = words_ancestors(spec, ancestors);
+	const int has_hashes = count + dependencies + ancestor_count > 0;
 	int error;
 
-	if (!to->is_array && count + dependencies > 0)
+	if (!to->is_array && has_hashes)
 		pg_array_init(&hashes, PG_INT8);
 	for (size_t i = 1; i < count; i += 2)
 		add_hash(&hashes, words[i]);
 	for (size_t i = 0; i < dependencies; i++)
 		add_hash(&hashes, word_of_dependency(wire_load64(ids + 8 * i)));
-	if (to->is_array && count + dependencies > 0)
+	for (size_t i = 0; i < ancestor_count; i++)
+		add_hash(&hashes, ancestors[i]);
+	if (to->is_array && has_hashes)
 		buffer_add(&hashes.buf, "}", 1);
 	pg_param_seal(&hashes);
 	pg_array_bytes(to, hashes.data, hashes.len);

@@ -100,6 +100,8 @@ static void add_query(struct pg_params *params, const struct dtss_task_query *q,
 	labels = pg_array(params, PG_INT8);
 	if (q->depends_on.v != 0) /* The first hash drives the scan, and few tasks have this one. */
 		pg_array_int(labels, word_of_dependency(q->depends_on.v));
+	if (query_wants_attached(q))
+		pg_array_int(labels, word_of_ancestor(query_ancestor(q)));
 	add_label(labels, DTSS_LABEL_GROUP, q->group);
 	add_label(labels, q->label_name, q->label_value);
 	add_string(params, q->label_name);

@@ -89,7 +89,7 @@ struct sqlite_vfs {
 struct sqlite_known {
 	uint64_t id; /* 0: none */
 	struct sqlite_spec spec;
-	uint64_t words[SQLITE_KNOWN_WORDS]; /* of name, queue, labels and dependencies */
+	uint64_t words[SQLITE_KNOWN_WORDS]; /* of name, queue, labels, dependencies and ancestors */
 	uint32_t word_count;
 	char text[SQLITE_SHORT_TEXT];
 };

@@ -91,13 +91,16 @@ static struct sqlite_spec sqlite_spec_of(const struct words_spec *words, size_t 
 void sqlite_history_learn(struct sqlite_store *s, const struct dtss_record *record)
 {
 	struct sqlite_known *known = &s->known[record->id % SQLITE_KNOWN_MAX];
+	uint64_t ancestors[WORDS_ANCESTORS_MAX];
 	struct words_spec words;
 	const uint8_t *ids;
-	size_t i;
+	size_t i, ancestor_count;
 
 	known->id = 0;
-	if (!sqlite_spec_open(&words, record->data, record->len) ||
-	    2 + 2 * (uint64_t)words.labels + words.dependencies > SQLITE_KNOWN_WORDS ||
+	if (!sqlite_spec_open(&words, record->data, record->len))
+		return;
+	ancestor_count = words_ancestors(&words, ancestors);
+	if (2 + 2 * (uint64_t)words.labels + words.dependencies + ancestor_count > SQLITE_KNOWN_WORDS ||
 	    words.name.len + words.queue.len > sizeof known->text)
 		return;
 	known->id = record->id;
@@ -109,6 +112,8 @@ void sqlite_history_learn(struct sqlite_store *s, const struct dtss_record *reco
 		known->word_count += (uint32_t)words_labels(&words, known->words + 2);
 	for (i = words_dependencies(&words, &ids); i > 0; i--)
 		known->words[known->word_count++] = word_of_dependency(wire_load64(ids + 8 * (i - 1)));
+	for (i = 0; i < ancestor_count; i++)
+		known->words[known->word_count++] = ancestors[i];
 	memcpy(known->text, known->spec.name, known->spec.name_len);
 	memcpy(known->text + known->spec.name_len, known->spec.queue, known->spec.queue_len);
 	known->spec.name = known->text;

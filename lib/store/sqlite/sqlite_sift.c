@@ -44,6 +44,8 @@ static int sift_task(const struct dtss_task_query *q, sqlite3_stmt *st)
 
 static int sift_needs_spec(const struct dtss_task_query *q)
 {
+	if (query_wants_attached(q))
+		return 1;
 	return q->label_name != NULL || q->group != NULL || q->key != NULL || q->depends_on.v != 0 || q->search != NULL;
 }
 

@@ -30,7 +30,7 @@ HTTP_FILTERS = {"queue", "name", "label", "labels", "state", "owner", "group", "
 LIBRARY_FILTERS = {"queue", "name", "label", "state"}
 TASK_STATUS = set("""id state worker exit_code signal cause created_at started_at finished_at due_at failed_count
     lost_count retry_of stopping attempts retried_by culprit indices snoozes progress payload left_out warnings
-    reason reason_text args_preview error_message fingerprint""".split())
+    reason reason_text args_preview error_message fingerprint parent""".split())
 SCHEDULE_STATUS = set("paused created next last last_task last_group runs skips skipped skipped_for".split())
 
 

@@ -72,8 +72,8 @@ static void walk_changes(void)
 {
 	static const struct dtss_resource cpu = { "cpu", 1 };
 	static const struct dtss_retry_change change = { sizeof change, "1", 1, "a", &cpu, 1, 2, 3, DTSS_STEPS_KEEP };
-	static const struct dtss_task_query query = { sizeof query, .key = "k", .error = "e", .arg = "a",
-						      .fingerprint = 1 };
+	static const struct dtss_task_query query = { sizeof query, .key = "k",       .error = "e",
+						      .arg = "a",   .fingerprint = 1, .parent = { 2 } };
 	static const struct request_origin origin = { .hops = 1 };
 	const struct dtss_request retry = { sizeof retry, .type = DTSS_REQUEST_RETRY, .change = &change };
 	const struct dtss_request find = { sizeof find, .type = DTSS_REQUEST_FIND, .u.find = &query };

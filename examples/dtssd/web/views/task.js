@@ -7,9 +7,10 @@ import { href, taskName } from "../core/links.js";
 import { FAILURES, isFinished, isLeftOut, stateBadge, warningText } from "../core/states.js";
 import { notice, pageHeader } from "../core/widgets.js";
 import { loadStale, recordLoader, zoneOf } from "./run_model.js";
-import { OPERATIONS, markButton, priorityButton, taskButton } from "./task_actions.js";
+import { OPERATIONS, cancelDescendantsButton, markButton, priorityButton, taskButton } from "./task_actions.js";
 import { argumentsCard, loadArguments } from "./task_arguments.js";
 import { artifactsCard, artifactsLoader } from "./task_artifacts.js";
+import { childrenCard, loadChildren } from "./task_children.js";
 import {
   commandCard,
   dependenciesCard,
@@ -42,8 +43,11 @@ function primaryOperation(task) {
   return FAILURES.includes(task.state) ? "retry" : "";
 }
 
-/** @param {Page} page @param {Task} task @param {boolean} inRun @param {History} history */
-function header(page, task, inRun, history) {
+/**
+ * @param {Page} page @param {Task} task @param {boolean} inRun @param {History} history
+ * @param {import("./task_children.js").Children} children
+ */
+function header(page, task, inRun, history, children) {
   const { group } = task.labels || {};
   const primary = primaryOperation(task);
   return pageHeader(h("bdi", null, taskName(task)), {
@@ -51,6 +55,7 @@ function header(page, task, inRun, history) {
     badge: stateBadge(task),
     subtitle: [
       `Task ${task.id}`,
+      task.parent && [", child of ", h("a", { href: href.task(task.parent) }, `task ${task.parent}`)],
       group && [" in workflow ", h("a", { href: href.workflow(group) }, group)],
       slotOf(task) && [", scheduled for ", dated(slotOf(task))],
       task.finished_at ? ", finished " : ", submitted ",
@@ -66,6 +71,7 @@ function header(page, task, inRun, history) {
         inRun && downstreamButton(page, task),
         markButton(task, page.signal),
       ],
+      name === "cancel" && children.outlived && cancelDescendantsButton(task),
       name === "release" && priorityButton(task),
     ]),
   });
@@ -145,15 +151,16 @@ export default function taskPage(page) {
       loadArtifacts(task),
     ]);
     products = produced;
+    const children = await loadChildren(page, task, produced.history);
     if (!page.signal.aborted) setZone(origin.zone);
-    return { task, diagnosis, dependencies, dependents, artifacts, ...produced };
+    return { task, diagnosis, dependencies, dependents, children, artifacts, ...produced };
   };
 
   const view = page.live({
     idleMs: IDLE_MS,
     load,
-    render: ({ task, diagnosis, dependencies, dependents, history, result, artifacts }) => [
-      header(page, task, origin.inRun, history),
+    render: ({ task, diagnosis, dependencies, dependents, children, history, result, artifacts }) => [
+      header(page, task, origin.inRun, history, children),
       notices(task),
       h(
         "div.task-layout",
@@ -163,6 +170,7 @@ export default function taskPage(page) {
           null,
           whyPanel(page.signal, diagnosis),
           argumentsCard(origin.args),
+          childrenCard(task, children),
           flowCard(task),
           progressCard(task),
           indicesCard(task),

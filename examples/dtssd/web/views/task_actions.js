@@ -9,7 +9,8 @@ import { href, taskName } from "../core/links.js";
 import { can } from "../core/session.js";
 import { ACTIVE, STATES, WAITING, isFinished, isLeftOut } from "../core/states.js";
 import { button, field } from "../core/widgets.js";
-import { isSuspended } from "./task_model.js";
+import { descendantsNote } from "./task_children.js";
+import { isFunction, isSuspended } from "./task_model.js";
 
 /** @typedef {import("./task_model.js").Task} Task */
 /** @typedef {import("../core/api.js").Query} Query */
@@ -82,6 +83,14 @@ export function allows(name, task) {
   );
 }
 
+/**
+ * Counts the descendants that a cancellation would reach. A command has them only if it is attached itself.
+ * @param {Task} task
+ */
+async function dryRunCancel(task) {
+  return isFunction(task) || task.parent ? post(`/tasks/${task.id}/cancel`, { query: { dry_run: "yes" } }) : {};
+}
+
 /** @param {string} name @param {Task} task @param {AbortSignal} signal Aborted if the reader has left the page. */
 async function applyToOne(name, task, signal) {
   const { label, past, effect, danger } = OPERATIONS[name];
@@ -89,6 +98,7 @@ async function applyToOne(name, task, signal) {
   const body = [
     h("p", null, h("strong", null, taskName(task))),
     h("p", null, effect),
+    name === "cancel" && descendantsNote(await dryRunCancel(task)),
     inWorkflow && h("p", null, "In a run, finished dependents become stale. “Rerun from here” repeats them too."),
   ];
   const risky = danger || task.state === "succeeded";
@@ -110,6 +120,25 @@ export function taskButton(name, task, signal, { label = OPERATIONS[name].label,
     allows(name, task) &&
     button(label, () => act(() => applyToOne(name, task, signal)), { icon, kind: kind || (danger ? "danger" : "") })
   );
+}
+
+/** @param {Task} task A finished job. */
+async function cancelDescendants(task) {
+  const body = [
+    h("p", null, h("strong", null, taskName(task))),
+    h("p", null, "This job has finished, and keeps its state."),
+    descendantsNote(await dryRunCancel(task), "This cancels "),
+  ];
+  const title = `Cancel the descendants of task ${task.id}?`;
+  if (!(await confirm({ title, body, action: "Cancel descendants", danger: true }))) return null;
+  await post(`/tasks/${task.id}/cancel`);
+  return `Cancelled the descendants of task ${task.id}.`;
+}
+
+/** @param {Task} task A finished job that has unfinished descendants. */
+export function cancelDescendantsButton(task) {
+  const onclick = () => act(() => cancelDescendants(task));
+  return can("submit") && button("Cancel descendants", onclick, { icon: OPERATIONS.cancel.icon, kind: "danger" });
 }
 
 /** @param {Task} task @param {AbortSignal} signal Aborted if the reader has left the page. */
@@ -170,6 +199,7 @@ export function priorityButton(task) {
 export async function bulk(name, query, report = () => {}, signal = undefined) {
   const total = { found: 0, done: 0, started: 0, start: "", missing: /** @type {Set<number>} */ (new Set()) };
   let { after } = query;
+  let last; // Only the last response of a dry run counts descendants.
   do {
     const options = { query: { ...query, after }, signal, headers: PARTIAL };
     const part = await request("POST", `/tasks/${name}`, options, (response) => {
@@ -181,9 +211,10 @@ export async function bulk(name, query, report = () => {}, signal = undefined) {
     total.started += part.started || 0;
     total.start = total.start || part.start;
     after = part.next;
+    last = part;
     report(total.found);
   } while (after);
-  return total;
+  return { ...total, last };
 }
 
 /**
@@ -205,8 +236,8 @@ export async function applyToMany(name, query, { scope, report, signal }) {
   await act(async () => {
     report("Counting…");
     const counting = bulk(name, { ...query, dry_run: "yes" }, (count) => report(`Counting… ${number(count)}`), signal);
-    const { found, start, missing } = await counting.catch((error) =>
-      signal.aborted ? { found: 0, start: "", missing: new Set() } : Promise.reject(error),
+    const { found, start, missing, last } = await counting.catch((error) =>
+      signal.aborted ? { found: 0, start: "", missing: new Set(), last: {} } : Promise.reject(error),
     );
     if (signal.aborted) return null;
     if (found === 0) return `There are no tasks to ${name}.${withoutCells(missing)}`;
@@ -215,6 +246,7 @@ export async function applyToMany(name, query, { scope, report, signal }) {
     const body = [
       h("p", null, scope(found), withoutCells(missing)),
       h("p", null, effect),
+      descendantsNote(last),
       name === "retry" && found > 1 && h("p", null, ORDER),
     ];
     confirmed = Boolean(await confirm({ title: `${label} ${tasks}?`, body, action: `${label} ${tasks}`, danger }));

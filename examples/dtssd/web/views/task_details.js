@@ -212,6 +212,7 @@ export function detailsCard(task) {
       ["Cell", cellOf(task.id) || null],
       ["Workflow", group && link(href.workflow(group), group)],
       ["Schedule", schedule && link(href.schedule(schedule), schedule)],
+      ["Parent", task.parent && link(href.task(task.parent), `Task ${task.parent}`)],
       ["Array", task.array_of && [`Index ${task.array} of `, link(href.task(task.array_of), `task ${task.array_of}`)]],
       ["Owner", task.owner && link(href.tasks({ owner: task.owner }), task.owner)],
       ["Key", task.key && h("span.mono", null, task.key)],
@@ -284,7 +285,7 @@ export function commandCard({ id, argv = [], image, payload, after_run: awaited 
 }
 
 /** @param {string} title @param {Task[]} tasks @param {Child} footer @param {(task: Task) => Child} [note] */
-function relatedCard(title, tasks, footer, note) {
+export function relatedCard(title, tasks, footer, note) {
   return card(
     title,
     null,

@@ -7,7 +7,7 @@ import { FAILURES } from "../core/states.js";
  * @typedef {{attempt: number, state: string, worker?: string, cause?: string, exit_code?: number, signal?: number,
  *   detail?: string, image_digest?: string, granted_at: string, started_at?: string, ended_at?: string,
  *   control?: string, delay_ms?: number, peak_memory?: number, cpu_ms?: number, reason?: string,
- *   continued?: boolean, reason_text?: string, last_line?: string, remark?: string}} Attempt
+ *   fence?: number, continued?: boolean, reason_text?: string, last_line?: string, remark?: string}} Attempt
  * @typedef {{done?: number, total?: number, message?: string}} Progress
  * @typedef {{count: number, begun: number, succeeded: number, failed: number, cancelled: number,
  *   skipped: number}} Indices
@@ -26,7 +26,7 @@ import { FAILURES } from "../core/states.js";
  *   after_run?: string, after_run_same_time?: boolean, after_run_offset_ms?: number, uploads?: string,
  *   artifacts?: string[], reason?: string, reason_text?: string, strict?: boolean, allow?: string[],
  *   args_preview?: string, error_message?: string, fingerprint?: string,
- *   no_requeue?: boolean, owner_rights?: boolean, checked_shell?: boolean,
+ *   no_requeue?: boolean, owner_rights?: boolean, checked_shell?: boolean, parent?: number,
  *   warnings?: import("../core/states.js").Warning[]}} Task
  */
 
@@ -36,11 +36,19 @@ export function lastAttempt({ attempts = [] }) {
 }
 
 /**
+ * Whether the task has no command, so that a function of an application runs it.
+ * @param {Task} task
+ */
+export function isFunction({ argv = [], image }) {
+  return argv.length === 0 && !image;
+}
+
+/**
  * Whether a function raised an error in this attempt. Its exit status then means nothing.
  * @param {Task} task @param {Attempt | undefined} attempt
  */
-export function hasRaised({ argv = [], image }, attempt) {
-  return argv.length === 0 && !image && attempt !== undefined && attempt.reason === "exit" && Boolean(attempt.detail);
+export function hasRaised(task, attempt) {
+  return isFunction(task) && attempt !== undefined && attempt.reason === "exit" && Boolean(attempt.detail);
 }
 
 /**

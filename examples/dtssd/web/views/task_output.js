@@ -1,17 +1,20 @@
 // SPDX-License-Identifier: MIT
 // The card with a task's output. It polls once a second until the attempt has ended.
-import { downloadUrl } from "../core/api.js";
+import { ApiError, downloadUrl } from "../core/api.js";
 import { toast } from "../core/dialog.js";
 import { element, h } from "../core/dom.js";
 import { bytes } from "../core/format.js";
 import { icon } from "../core/icons.js";
 import { button, card, errorText, tabs } from "../core/widgets.js";
 import { Log, readTail } from "./task_log.js";
-import { hasRaised } from "./task_model.js";
+import { isFunction, lastAttempt } from "./task_model.js";
 import { LogSearch } from "./task_search.js";
 
 /** @typedef {import("./task_model.js").Task} Task */
-/** @typedef {{attempt: number, stream: string, log: Log, sizes: Record<string, number>, final: boolean}} Shown */
+/**
+ * @typedef {{attempt: number, stream: string, log: Log, sizes: Record<string, number>, final: boolean,
+ *   fence?: number}} Shown `fence` identifies the task's latest run.
+ */
 
 const POLL_MS = 1000;
 
@@ -57,15 +60,18 @@ function statusText(log) {
   return "";
 }
 
-/** @param {Shown} shown @param {() => void} redraw */
-function content({ log, stream }, redraw) {
+/** @param {Task} task @param {Shown} shown */
+function emptyText(task, { log, stream, sizes }) {
+  if (isFunction(task) && sizes.stdout + sizes.stderr === 0)
+    return log.ended && task.finished_at ? "This attempt logged nothing." : "Nothing has been logged yet.";
+  return log.ended ? `This attempt wrote nothing to ${stream}.` : `No output on ${stream} yet.`;
+}
+
+/** @param {Task} task @param {Shown} shown @param {() => void} redraw */
+function content(task, shown, redraw) {
+  const { log } = shown;
   const run = (/** @type {Promise<void>} */ action) => action.then(redraw, (error) => toast(errorText(error), "bad"));
-  if (log.size === 0)
-    return h(
-      "p.card-body.muted",
-      null,
-      log.ended ? `This attempt wrote nothing to ${stream}.` : `No output on ${stream} yet.`,
-    );
+  if (log.size === 0) return h("p.card-body.muted", null, emptyText(task, shown));
   const status = statusText(log);
   return [
     log.node,
@@ -94,9 +100,13 @@ export function outputCard(page, current) {
   let shown = null;
   let { query } = page;
   const search = new LogSearch(page.signal, () => view.redraw());
+  let denial = "";
 
-  const load = async () => {
+  const read = async () => {
     const { id, attempts = [] } = current();
+    const { fence } = lastAttempt(current()) || {};
+    // The run after a snooze or a suspension reuses the attempt's number, and appends to its output.
+    if (shown && shown.fence !== fence) shown.final = shown.log.ended = false;
     // A new attempt must not replace the output that the reader has scrolled to or selected.
     const reading = shown && query === page.query && !shown.log.isFollowing() && shown.attempt;
     const attempt = Number(page.query.attempt) || reading || attempts.length;
@@ -105,8 +115,8 @@ export function outputCard(page, current) {
     if (shown && shown.attempt === attempt && shown.stream === (page.query.stream || shown.stream) && shown.final)
       return shown;
     const [out, err] = await Promise.all([sizeOf("stdout"), sizeOf("stderr")]);
-    // Unless the reader has chosen, stay with a stream that has output, and prefer stdout, except to a traceback.
-    const prefersErrors = out.size === 0 || hasRaised(current(), attempts[attempt - 1]);
+    // Unless the reader has chosen, stay with a stream that has output, and prefer stdout, except to a function's log.
+    const prefersErrors = out.size === 0 || isFunction(current());
     const stay = shown && shown.attempt === attempt && shown.log.size > 0 && shown.stream;
     const stream = page.query.stream || stay || (prefersErrors && err.size > 0 ? "stderr" : "stdout");
     const log =
@@ -121,9 +131,26 @@ export function outputCard(page, current) {
       log,
       sizes: { stdout: out.size, stderr: err.size },
       final: log.ended && out.ended && err.ended,
+      fence,
     };
     return shown;
   };
+  /** Resolves to null if the reader may not see the output. That does not change, so it is asked only once. */
+  const load = async () => {
+    if (denial) return null;
+    return read().catch((error) => {
+      if (!(error instanceof ApiError && error.status === 403)) throw error;
+      denial = error.message;
+      return null;
+    });
+  };
+  /** @param {Shown} data */
+  const render = (data) =>
+    card(
+      "Output",
+      { flush: true, actions: [data.log.size > 0 && search.box(), controls(page, current(), data)] },
+      search.results() || content(current(), data, () => view.redraw()),
+    );
   /** @type {Log | null} */
   let scrolled = null;
   /** @type {{redraw: () => void}} */
@@ -132,13 +159,11 @@ export function outputCard(page, current) {
     load,
     idleMs: POLL_MS,
     render: (data) =>
-      card(
-        "Output",
-        { flush: true, actions: [data.log.size > 0 && search.box(), controls(page, current(), data)] },
-        search.results() || content(data, () => view.redraw()),
-      ),
+      data ? render(data) : card("Output", null, h("p.muted", null, `You may not read this output (${denial}).`)),
     // An element cannot scroll before it is in the document.
-    after: ({ log }) => {
+    after: (data) => {
+      if (!data) return;
+      const { log } = data;
       if (!log.node.isConnected) scrolled = null;
       if (scrolled === log || !log.node.isConnected) return;
       scrolled = log;

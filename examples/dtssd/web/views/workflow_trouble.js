@@ -12,6 +12,7 @@ import { button, notice } from "../core/widgets.js";
 import { STUCK } from "./overview_attention.js";
 import { total } from "./parts.js";
 import { hasEnded } from "./run_model.js";
+import { descendantsNote } from "./task_children.js";
 import { itemOf } from "./task_flow.js";
 import { failedIndicesText, loadFailedIndices } from "./task_indices.js";
 import { detailText, exceptionOf } from "./task_model.js";
@@ -104,13 +105,15 @@ export function troubleLoader(page) {
 async function bulk(verb, query) {
   const sum = { found: 0, done: 0 };
   let after = "";
+  let last; // Only the last response of a dry run counts descendants.
   do {
     const response = await post(`/tasks/${verb}`, { query: { ...query, after } });
     sum.found += response.found;
     sum.done += response.done;
     after = response.next;
+    last = response;
   } while (after);
-  return sum;
+  return { ...sum, last };
 }
 
 /**
@@ -140,7 +143,7 @@ async function retry(group, nodes, states) {
 
 /** @param {string} group */
 async function cancel(group) {
-  const { found } = await bulk("cancel", { group, dry_run: "yes" });
+  const { found, last } = await bulk("cancel", { group, dry_run: "yes" });
   if (found === 0) return "There is nothing left to cancel.";
   const body = h(
     "p",
@@ -150,7 +153,7 @@ async function cancel(group) {
   if (
     !(await confirm({
       title: `Cancel ${plural(found, "task")} of ${group}?`,
-      body,
+      body: [body, descendantsNote(last)],
       action: `Cancel ${plural(found, "task")}`,
       danger: true,
     }))

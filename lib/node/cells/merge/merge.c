@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include "codec/query.h"
 #include "node/cells/merge/merge.h"
 #include "node/ops/usage/ledger.h"
 
@@ -52,6 +53,13 @@ static struct merge_source merge_source(struct node_request *part)
 	return s;
 }
 
+/* compat 0.9: such a cell rejects the filters for attached tasks, of which it has none. */
+static int merge_has_no_match(const struct merge *m, const struct node_request *part)
+{
+	return part->answer.type == DTSS_REQUEST_FIND && part->reason == DTSS_REASON_CELL_OUTDATED &&
+	       query_wants_attached(&m->query);
+}
+
 int merge_collect(struct dtss_node *n, struct node_request *r, int tolerated)
 {
 	struct merge *m = r->cell.route;
@@ -66,7 +74,7 @@ int merge_collect(struct dtss_node *n, struct node_request *r, int tolerated)
 		} else if (cell_is_missing(part)) {
 			cell_set_add(&m->missing, part->cell.part->cell);
 			m->absent = m->absent != NULL ? m->absent : part;
-		} else if (part->answer.result != tolerated) {
+		} else if (part->answer.result != tolerated && !merge_has_no_match(m, part)) {
 			merge_fail(n, r, part);
 			return 1;
 		}

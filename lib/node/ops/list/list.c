@@ -206,6 +206,17 @@ static int node_list_check(struct dtss_node *n, struct node_request *r, const st
 	return 0;
 }
 
+/* A descendant has a higher ID than its ancestor, if both are in one cell. */
+static void node_list_skip_to_ancestor(const struct dtss_node *n, struct dtss_task_query *q)
+{
+	const uint64_t ancestor = query_ancestor(q);
+
+	if (q->order != DTSS_ORDER_OLDEST || query_by_time(q) || ancestor >> DTSS_CELL_SHIFT != n->sched_cfg.cell)
+		return;
+	if (q->after < ancestor)
+		q->after = ancestor;
+}
+
 /* Makes the query for the engine and the store. */
 static void node_list_widen(const struct node_request *r, struct dtss_task_query *q)
 {
@@ -266,6 +277,7 @@ void node_list_begin(struct dtss_node *n, struct node_request *r, const struct d
 		l->limit = q.limit;
 		l->arg = access_manages(r->principal) ? NULL : keep_string(&r->keep, q.arg);
 		node_list_widen(r, &q);
+		node_list_skip_to_ancestor(n, &q);
 		keep_query(&r->keep, &l->query, &q);
 		l->spots = keep_array(&r->keep, q.limit + 1, sizeof *l->spots);
 		l->live = keep_array(&r->keep, q.limit, sizeof *l->live);

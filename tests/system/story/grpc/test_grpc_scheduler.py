@@ -92,7 +92,8 @@ def the_messages_have_every_member_of_the_http_api():
 
     for_the_cli = "here", "here_boot", "here_host", "here_env", "input", "input_min", "shared_env", "checked_shell"
     stored = fields("TaskSpec", "handler", "args", "args_base64", "python")
-    compare_schema(document, schemas["Task"], fields("Task", "spec") + stored, "Task", for_the_cli)
+    for_dry_runs = "descendants", "descendants_partial"  # Only HTTP has dry runs.
+    compare_schema(document, schemas["Task"], fields("Task", "spec") + stored, "Task", for_the_cli + for_dry_runs)
     compare_schema(document, schemas["Spec"], fields("TaskSpec"), "Spec", for_the_cli)
     compare_schema(document, schemas["Worker"], fields("Worker"), "Worker")
     for_null = [field.name for field in fields("QueueSettings") if field.name.startswith("remove_")]
