@@ -79,6 +79,7 @@
 #define SUBMITTER_HEADER "Dtss-Submitter" /* likewise, for a task that an agent runs */
 #define STEP_HEADER "Dtss-Step"           /* the step that records the request of that job or task */
 #define AFFINITY_HEADER "Dtss-Affinity"   /* where the submitted commands run: enum dtss_affinity, and the host */
+#define DURABLE_HEADER "Dtss-Durable"     /* the handler of that task is durable */
 #define DETACH_HEADER "Dtss-Detach"       /* accept the submit although that task was cancelled */
 #define ATTEMPT_HEADER "Dtss-Attempt"     /* the attempt that wrote a log */
 #define CURSOR_START "start"              /* the cursor of the first page of a list that is merged by time */

@@ -109,6 +109,8 @@ struct record_links {
 	uint64_t priority;    /* A priority that overrides the specification's, plus RECORD_PRIORITY_BIAS. */
 	struct record_timeout timeout;
 	struct record_streams streams;
+	uint64_t has_children;   /* 1: this try or an earlier one has submitted attached children. */
+	uint64_t cancelled_with; /* the first try of the ancestor whose cancellation has cancelled this task */
 };
 
 #define RECORD_PRIORITY_BIAS (INT64_C(1) - INT32_MIN) /* The lowest priority is stored as 1. */
@@ -182,7 +184,8 @@ static inline int record_may_warn(const struct record_links *links)
 #define RECORD_PRIORITY (RECORD_FLOW + 2)
 #define RECORD_TIMEOUT (RECORD_PRIORITY + 1)
 #define RECORD_OUTPUT (RECORD_TIMEOUT + 3)
-#define RECORD_NUMBERS (RECORD_OUTPUT + 2)
+#define RECORD_CANCELLED_WITH (RECORD_OUTPUT + 2)
+#define RECORD_NUMBERS (RECORD_CANCELLED_WITH + 1)
 #define RECORD_TASK_VALUE 59 /* bytes of a TASK's value, behind its id; then come the links */
 
 /*
@@ -231,6 +234,8 @@ static inline struct record_links record_links_of(const uint64_t *values, uint32
 	links.streams.keeps_attempt = (news & TASK_NEWS_KEEPS_ATTEMPT) != 0;
 	links.streams.output_at[0] = (uint32_t)values[RECORD_OUTPUT];
 	links.streams.output_at[1] = (uint32_t)values[RECORD_OUTPUT + 1];
+	links.has_children = (news & TASK_NEWS_CHILDREN) != 0;
+	links.cancelled_with = values[RECORD_CANCELLED_WITH];
 	links.hold = news & (TASK_NEWS_HELD | TASK_NEWS_RELEASED);
 	links.unmet = (news & TASK_NEWS_UNMET) != 0;
 	return links;
@@ -267,8 +272,10 @@ static inline struct record_links record_links(const void *data, size_t len)
 		values[RECORD_PRIORITY] = wire_next64(&p);
 	for (i = RECORD_TIMEOUT; news & TASK_NEWS_TIMEOUT && i < RECORD_OUTPUT && end - p >= 8; i++)
 		values[i] = wire_next64(&p);
-	for (i = RECORD_OUTPUT; news & TASK_NEWS_OUTPUT && i < RECORD_NUMBERS && end - p >= 8; i++)
+	for (i = RECORD_OUTPUT; news & TASK_NEWS_OUTPUT && i < RECORD_CANCELLED_WITH && end - p >= 8; i++)
 		values[i] = wire_next64(&p);
+	if (news & TASK_NEWS_CANCELLED_WITH && end - p >= 8)
+		values[RECORD_CANCELLED_WITH] = wire_next64(&p);
 	return record_links_of(values, news);
 }
 

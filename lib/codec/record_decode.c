@@ -124,12 +124,12 @@ static int record_timeout_sound(const struct record_timeout *t)
 /* What took its place is younger than the task, and what it takes the place of is older. */
 static void record_get_links(struct wire_in *in, uint64_t id, struct record_links *links)
 {
-	uint32_t news =
-		wire_get_news(in, ((1u << RECORD_LINKS) - 1) | TASK_NEWS_FOLLOWS | TASK_NEWS_HEARD | TASK_NEWS_HELD |
-					  TASK_NEWS_RELEASED | TASK_NEWS_ARRAY | TASK_NEWS_TOLERATED | TASK_NEWS_UNMET |
-					  TASK_NEWS_BYPASSED | TASK_NEWS_DEBOUNCE | TASK_NEWS_REPLACED |
-					  TASK_NEWS_SNOOZES | TASK_NEWS_FLOW | TASK_NEWS_PRIORITY | TASK_NEWS_TIMEOUT |
-					  TASK_NEWS_NEW_STEPS | TASK_NEWS_KEEPS_ATTEMPT | TASK_NEWS_OUTPUT);
+	uint32_t news = wire_get_news(
+		in, ((1u << RECORD_LINKS) - 1) | TASK_NEWS_FOLLOWS | TASK_NEWS_HEARD | TASK_NEWS_HELD |
+			    TASK_NEWS_RELEASED | TASK_NEWS_ARRAY | TASK_NEWS_TOLERATED | TASK_NEWS_UNMET |
+			    TASK_NEWS_BYPASSED | TASK_NEWS_DEBOUNCE | TASK_NEWS_REPLACED | TASK_NEWS_SNOOZES |
+			    TASK_NEWS_FLOW | TASK_NEWS_PRIORITY | TASK_NEWS_TIMEOUT | TASK_NEWS_NEW_STEPS |
+			    TASK_NEWS_KEEPS_ATTEMPT | TASK_NEWS_OUTPUT | TASK_NEWS_CHILDREN | TASK_NEWS_CANCELLED_WITH);
 	uint64_t values[RECORD_NUMBERS] = { 0 };
 	uint32_t i;
 
@@ -153,10 +153,12 @@ static void record_get_links(struct wire_in *in, uint64_t id, struct record_link
 		values[RECORD_PRIORITY] = wire_get64(in);
 	for (i = RECORD_TIMEOUT; news & TASK_NEWS_TIMEOUT && i < RECORD_OUTPUT; i++)
 		values[i] = wire_get64(in);
-	for (i = RECORD_OUTPUT; news & TASK_NEWS_OUTPUT && i < RECORD_NUMBERS; i++) {
+	for (i = RECORD_OUTPUT; news & TASK_NEWS_OUTPUT && i < RECORD_CANCELLED_WITH; i++) {
 		values[i] = wire_get64(in);
 		in->failed |= values[i] > UINT32_MAX;
 	}
+	if (news & TASK_NEWS_CANCELLED_WITH)
+		values[RECORD_CANCELLED_WITH] = wire_get64(in);
 	*links = record_links_of(values, news);
 	if (links->debounce_at > links->debounce_by || links->debounce_by > INT64_MAX ||
 	    (links->replaced_by && links->replaced_by <= id))

@@ -208,7 +208,9 @@ static void record_put_links(struct wire_out *out, const struct record_links *li
 			(links->bypassed ? TASK_NEWS_BYPASSED : 0) | (links->debounce_by ? TASK_NEWS_DEBOUNCE : 0) |
 			(links->replaced_by ? TASK_NEWS_REPLACED : 0) | (links->snoozes ? TASK_NEWS_SNOOZES : 0) |
 			(links->flow || after_flow ? TASK_NEWS_FLOW : 0) | (links->priority ? TASK_NEWS_PRIORITY : 0) |
-			(links->timeout.ms ? TASK_NEWS_TIMEOUT : 0) | record_streams_news(&links->streams);
+			(links->timeout.ms ? TASK_NEWS_TIMEOUT : 0) | record_streams_news(&links->streams) |
+			(links->has_children ? TASK_NEWS_CHILDREN : 0) |
+			(links->cancelled_with ? TASK_NEWS_CANCELLED_WITH : 0);
 	uint32_t i;
 
 	for (i = 0; i < RECORD_LINKS; i++)
@@ -246,6 +248,8 @@ static void record_put_links(struct wire_out *out, const struct record_links *li
 		wire_put64(out, links->streams.output_at[0]);
 		wire_put64(out, links->streams.output_at[1]);
 	}
+	if (links->cancelled_with)
+		wire_put64(out, links->cancelled_with);
 }
 
 size_t record_encode_task(const struct dtss_task_record *task, uint32_t flags, const struct record_links *links,

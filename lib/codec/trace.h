@@ -90,13 +90,18 @@
 	X(TRACE_RECORDED, 55, "recorded") /* a step that ends a wait */                                                \
 	X(TRACE_STEPS_BEGIN, 56, "steps_begin")                                                                        \
 	X(TRACE_MAIL_REMOVE, 57, "mail_remove")                                                                        \
-	X(TRACE_SUBMISSION, 58, "submission") /* the tasks that a step has submitted */
+	X(TRACE_SUBMISSION, 58, "submission") /* the tasks that a step has submitted */                                \
+	X(TRACE_CASCADE, 59, "cascade")                                                                                \
+	X(TRACE_ANNOUNCED, 60, "announced")                                                                            \
+	X(TRACE_CASCADE_END, 61, "cascade_end")                                                                        \
+	X(TRACE_PARENT, 62, "parent")                                                                                  \
+	X(TRACE_CANCEL_WITH, 63, "cancel_with")
 
 enum trace_kind {
 #define TRACE_KIND_ENUM(name, value, text) name = value,
 	TRACE_KIND_MAP(TRACE_KIND_ENUM)
 #undef TRACE_KIND_ENUM
-		TRACE_KINDS = 59,
+		TRACE_KINDS = 64,
 	TRACE_NEWS = TRACE_STANDSTILL /* from this one on the first release knew none */
 };
 

@@ -213,6 +213,21 @@ void signal_await(struct dtss_sched *s, struct task *t, const struct dtss_task_s
 void signal_forget(struct dtss_sched *s, struct task *t);
 int signal_name(const struct dtss_sched *s, const struct task *t, char name[DTSS_NAME_LEN_MAX + 1]); /* DTSS_E_NOMEM */
 
+/* --- cascade.c: cascade.h has the rest --- */
+int cascade_is_value_name(const char *name);
+int cascade_check(const struct dtss_value_record *r); /* 0 or DTSS_E_CORRUPT */
+void cascade_link(struct dtss_sched *s, struct value *v);
+void cascade_unlink(struct dtss_sched *s, struct value *v);
+int cascade_is_needed(const struct task *t); /* Returns 1 if the task's cancellation must begin a cascade. */
+/*
+ * Returns 1 if the task was cancelled where nothing could be allocated, as by debouncing, and its cascade has yet to begin. The task
+ * stays in the engine until a tick has seen to that.
+ */
+int cascade_is_owed(const struct dtss_sched *s, const struct task *t);
+int cascade_begin_for(struct dtss_sched *s, struct dtss_time now, const struct task *t); /* DTSS_E_NOMEM */
+/* Cancels covered tasks. If any may be left, it has used up the budget, or fails with DTSS_E_NOMEM. */
+int cascade_sweep(struct dtss_sched *s, struct dtss_time now, size_t *budget);
+
 /* --- find.c: what a task is found by --- */
 void find_add(struct dtss_sched *s, struct task *t, const void *spec, size_t len);    /* with that specification */
 void find_add_worker(struct dtss_sched *s, uint64_t id, const struct intern *worker); /* it was given to him */
@@ -309,6 +324,8 @@ int value_room(struct dtss_sched *s, struct value *v, size_t len); /* for so man
 int value_is_archive(const char *name);                            /* see RECORD_VALUE_ARCHIVE */
 void value_link(struct dtss_sched *s, struct value *v);
 void value_unlink(struct dtss_sched *s, struct value *v);
+/* As value_put(), or value_attach() if now is NULL, but for any valid name, and without a limit on the number of values. */
+int value_write(struct dtss_sched *s, const struct dtss_time *now, const char *name, const void *data, size_t len);
 #define VALUE_BYTES 1024 /* of a record without data, and its name beside it */
 void value_free(struct dtss_sched *s, struct value *v);
 int value_load(struct dtss_sched *s, const struct dtss_value_record *r);

@@ -466,6 +466,13 @@ struct ring {
 	size_t released;         /* of count: those that may be handed out */
 };
 
+/* Derived from the values; see deps/cascade.c. */
+struct cascades {
+	struct value *oldest[CASCADE_STAGES], *newest[CASCADE_STAGES];
+	size_t count;
+	uint64_t cursor; /* the next ID for the oldest one that is sweeping; 0: it has not begun */
+};
+
 /* The progress of sched_lead_slice(). */
 struct lead_cursor {
 	size_t phase;
@@ -519,6 +526,7 @@ struct dtss_sched {
 	struct value *value_first, *value_last;
 	size_t claims; /* values with the prefix RECORD_VALUE_CLAIM */
 	struct mail_state mail;
+	struct cascades cascades;
 	size_t group_count, group_idle, group_fresh;
 	struct group *group_oldest, *group_newest; /* of the idle ones */
 	struct group *ending;                      /* who waits for them is to be told */

@@ -34,6 +34,19 @@ static int tick_fire(struct dtss_sched *s, struct dtss_time now, struct timer *t
 	return error;
 }
 
+/* Updating the dependents of a cancelled task may begin another cascade, which must also be swept before dispatch. */
+static int tick_resolve(struct dtss_sched *s, struct dtss_time now, size_t *budget)
+{
+	int error;
+
+	do {
+		error = cascade_sweep(s, now, budget);
+		if (!error)
+			error = depend_resolve(s, now, budget);
+	} while (!error && *budget && cascade_is_sweeping(s));
+	return error;
+}
+
 int dtss_sched_tick(struct dtss_sched *s, struct dtss_time now)
 {
 	size_t budget = DTSS_STEP_MAX;
@@ -58,7 +71,7 @@ int dtss_sched_tick(struct dtss_sched *s, struct dtss_time now)
 	if (!error && s->limits.heap_count)
 		error = limits_tick(s, now, &budget);
 	if (!error)
-		error = depend_resolve(s, now, &budget);
+		error = tick_resolve(s, now, &budget);
 	if (!error)
 		error = groups_tell(s, now, &budget);
 	barrier_tick(s, now, &budget);

@@ -9,6 +9,7 @@
 #include "node/ops/events/events.h"
 #include "node/ops/mail/child.h"
 #include "node/ops/schedule/schedule_background.h"
+#include "node/ops/task/cascade.h"
 #include "node/ops/task/kept_rights.h"
 #include "node/ops/usage/ledger.h"
 
@@ -205,6 +206,7 @@ static int features_work(struct dtss_node *n, struct dtss_time now)
 	more |= n->server != NULL && n->server->settle_declared(n, now);
 	more |= node_runs_work(n, now);
 	more |= node_pending_work(n, now);
+	more |= node_cascades_expire(n, now);
 	more |= WITH_CELLS(node_cells_round(n, now));
 	return node_needed(n, now) || more;
 }

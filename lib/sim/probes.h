@@ -444,7 +444,11 @@
 	X(SIM_PROBE_WAITS_CONCURRENT, "a job was suspended with several waits")                                        \
 	X(SIM_PROBE_CHILD_REPEATED, "a repeated submit found its children")                                            \
 	X(SIM_PROBE_CHILDREN_JOINED, "a durable job read the results of its children")                                 \
-	X(SIM_PROBE_DURABLE_RETRIED, "a durable job was retried by hand")
+	X(SIM_PROBE_DURABLE_RETRIED, "a durable job was retried by hand")                                              \
+	X(SIM_PROBE_CANCELLED_RETRIED, "a cancelled durable job was retried")                                          \
+	X(SIM_PROBE_DESCENDANT_CANCELLED, "a job in the middle of a tree was cancelled")                               \
+	X(SIM_PROBE_LATE_CHILD_REFUSED, "a submit below a cancelled job was refused")                                  \
+	X(SIM_PROBE_DETACHED_SURVIVED, "a detached job outlived the cancellation of its submitter")
 
 #define SIM_PROBE_MAP(X)                                                                                               \
 	SIM_PROBE_TASK_MAP(X)                                                                                          \

@@ -84,10 +84,13 @@ int submitter_read(struct exchange *x, struct dtss_submitter *ret_submitter, cha
 {
 	const char *lease = exchange_header(x, LEASE_HEADER), *attempt = exchange_header(x, SUBMITTER_HEADER);
 	const char *detach = exchange_header(x, DETACH_HEADER), *step = exchange_header(x, STEP_HEADER);
+	const char *durable = exchange_header(x, DURABLE_HEADER);
 	int is_ours = 0;
 
 	if (detach && strcmp(detach, "1") != 0)
 		return refuse(x, DETACH_HEADER, "1");
+	if (durable && (strcmp(durable, "1") != 0 || (!lease && !attempt)))
+		return refuse(x, DURABLE_HEADER, "1, together with " LEASE_HEADER " or " SUBMITTER_HEADER);
 	if (lease && attempt)
 		return refuse(x, SUBMITTER_HEADER, "either this header or " LEASE_HEADER);
 	if (lease && (is_ours = read_lease(x->server, lease, ret_submitter)) < 0)
@@ -99,6 +102,7 @@ int submitter_read(struct exchange *x, struct dtss_submitter *ret_submitter, cha
 	if (step && read_step(step, ret_step) != 0)
 		return refuse(x, STEP_HEADER, "a percent-encoded name of 1 to 255 bytes");
 	ret_submitter->step = step ? ret_step : NULL;
+	ret_submitter->durable = durable != NULL;
 	if (!is_ours)
 		*ret_submitter = (struct dtss_submitter){ 0 };
 	ret_submitter->detach = detach != NULL;

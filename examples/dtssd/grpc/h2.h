@@ -69,8 +69,8 @@ struct h2_stream {
 	const struct grpc_method *method; /* NULL: unknown */
 
 	char path[H2_PATH_CAP];
-	char *authorization, *once_key, *cell, *partial, *traceparent, *lease, *submitter, *step, *detach;
-	const char *metadata[19]; /* those nine as the headers of a relay */
+	char *authorization, *once_key, *cell, *partial, *traceparent, *lease, *submitter, *step, *detach, *durable;
+	const char *metadata[21]; /* those ten as the headers of a relay */
 	size_t head_bytes, head_fields;
 	int is_post, is_head, is_grpc, is_encoded, is_gzip;
 	const char *flaw; /* what is wrong with the headers */

@@ -84,6 +84,8 @@ void h2_request_header(struct h2_stream *stream, const char *name, size_t name_l
 		keep_value(stream, &stream->submitter, value, "dtss-submitter: expected at most one value");
 	else if (NAME_IS("dtss-step"))
 		keep_value(stream, &stream->step, value, "dtss-step: expected at most one value");
+	else if (NAME_IS("dtss-durable"))
+		keep_value(stream, &stream->durable, value, "dtss-durable: expected at most one value");
 	else if (NAME_IS("dtss-detach"))
 		keep_value(stream, &stream->detach, value, "dtss-detach: expected at most one value");
 	else if (NAME_IS(TRACE_HEADER) && !stream->traceparent) /* Tracing must not make a call fail. */
@@ -122,7 +124,8 @@ void h2_metadata_free(struct h2_stream *stream)
 	free(stream->submitter);
 	free(stream->step);
 	free(stream->detach);
-	stream->lease = stream->submitter = stream->step = stream->detach = NULL;
+	free(stream->durable);
+	stream->lease = stream->submitter = stream->step = stream->detach = stream->durable = NULL;
 	stream->authorization = stream->once_key = stream->cell = stream->partial = stream->traceparent = NULL;
 	stream->metadata[0] = NULL;
 }
@@ -150,6 +153,7 @@ void h2_request_admit(struct h2_stream *stream)
 	pair = add_pair(pair, SUBMITTER_HEADER, stream->submitter);
 	pair = add_pair(pair, STEP_HEADER, stream->step);
 	pair = add_pair(pair, DETACH_HEADER, stream->detach);
+	pair = add_pair(pair, DURABLE_HEADER, stream->durable);
 	(void)add_pair(pair, PARTIAL_HEADER, stream->partial);
 	if (refuses_headers(stream) || h2_exchange_renew(stream) != 0 || (stream->method->flags & GRPC_OPEN))
 		h2_metadata_free(stream); /* A client without a token must not be able to hold much memory. */

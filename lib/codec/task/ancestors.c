@@ -23,19 +23,14 @@ int ancestors_parse(const char *text, struct ancestors *ret)
 	return text[-1] == '\0' ? DTSS_OK : DTSS_E_INVALID;
 }
 
-void ancestors_extend(const char *text, uint64_t parent, char ret[DTSS_ANCESTORS_LEN_MAX + 1])
+void ancestors_format(const struct ancestors *all, char ret[DTSS_ANCESTORS_LEN_MAX + 1])
 {
 	struct sentence out = { ret, DTSS_ANCESTORS_LEN_MAX };
-	struct ancestors older;
 
-	(void)ancestors_parse(text, &older);
-	for (size_t i = 0; i < older.count; i++) {
-		if (i == 1 && older.count == DTSS_ANCESTORS_MAX)
-			continue;
-		sentence_number_data(&out, older.ids[i]);
-		sentence_add_data(&out, ",");
+	for (size_t i = 0; i < all->count; i++) {
+		sentence_add_data(&out, i > 0 ? "," : "");
+		sentence_number_data(&out, all->ids[i]);
 	}
-	sentence_number_data(&out, parent);
 }
 
 uint64_t ancestors_parent(const struct dtss_task_spec *spec)

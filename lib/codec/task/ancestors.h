@@ -13,8 +13,8 @@ struct ancestors {
 
 /* NULL and "" are an empty list. Returns 0 or DTSS_E_INVALID. */
 int ancestors_parse(const char *text, struct ancestors *ret);
-/* Writes the ancestors of a child, given the valid ones of its parent. A full list loses the ID that follows the root. */
-void ancestors_extend(const char *text, uint64_t parent, char ret[DTSS_ANCESTORS_LEN_MAX + 1]);
+/* Writes a list that is not empty. */
+void ancestors_format(const struct ancestors *all, char ret[DTSS_ANCESTORS_LEN_MAX + 1]);
 /* Returns the parent of a valid task, or 0 if it has none. */
 uint64_t ancestors_parent(const struct dtss_task_spec *spec);
 

@@ -115,6 +115,8 @@ uint32_t reason_of_task(const struct dtss_task_view *task, const struct record_l
 	case DTSS_TASK_CANCELLED:
 		if (task->cause == DTSS_CAUSE_DEPENDENCY)
 			return DTSS_REASON_MAX_FAILED;
+		if (links->cancelled_with != 0)
+			return DTSS_REASON_PARENT_CANCELLED;
 		return links->replaced_by != 0 ? DTSS_REASON_REPLACED : DTSS_REASON_CANCEL;
 	case DTSS_TASK_SKIPPED:
 		if (slot_label(task->spec, DTSS_LABEL_DROPPED) != NULL)

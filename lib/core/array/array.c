@@ -514,7 +514,7 @@ int array_step(struct dtss_sched *s, struct dtss_time now, struct task *t)
 	if (t->state == DTSS_TASK_RUNNING && array_more(a))
 		return array_wants(s, a) ? array_next(s, now, a) : 0;
 	if (t->state == DTSS_TASK_CANCELLED && a->live)
-		return dtss_sched_cancel(s, now, (dtss_task_id){ a->first->ready.id }, NULL);
+		return cascade_cancel(s, now, (dtss_task_id){ a->first->ready.id }, t->kin->links.cancelled_with);
 	if (batch_reserve(s, 2, 2 * BATCH_BYTES) != 0)
 		return DTSS_E_NOMEM;
 	if (dtss_task_state_terminal(t->state))

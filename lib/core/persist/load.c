@@ -128,6 +128,8 @@ static int load_value(struct dtss_sched *s, const struct dtss_record_body *b)
 	}
 	if (mail_is_value_name(b->u.value.name))
 		return mail_part_load(s, &b->u.value);
+	if (cascade_is_value_name(b->u.value.name) && cascade_check(&b->u.value) != 0)
+		return DTSS_E_CORRUPT;
 	return b->u.value.name[0] ? value_load(s, &b->u.value) : DTSS_E_CORRUPT;
 }
 

@@ -7,7 +7,7 @@
 int snapshot_quiet(const struct dtss_sched *s)
 {
 	return !s->open.event_count && !s->open.value_count && !s->closed.in_flight && !s->ring.count &&
-	       !s->retiring_head && !s->ending && !s->barrier_count;
+	       !s->retiring_head && !s->ending && !s->barrier_count && !cascade_is_sweeping(s);
 }
 
 int snapshot_leads(const struct dtss_sched *s)

@@ -69,6 +69,8 @@ void value_link(struct dtss_sched *s, struct value *v)
 	s->value_last = v;
 	map_insert(&s->values, v->hash, v);
 	s->claims += (size_t)value_is_claim(v->name);
+	if (cascade_is_value_name(v->name))
+		cascade_link(s, v);
 	DTSS_ASSERT(s->values.count > 0);
 }
 
@@ -79,6 +81,8 @@ void value_unlink(struct dtss_sched *s, struct value *v)
 	*(v->next ? &v->next->prev : &s->value_last) = v->prev;
 	map_remove(&s->values, v->hash, v);
 	s->claims -= (size_t)value_is_claim(v->name);
+	if (cascade_is_value_name(v->name))
+		cascade_unlink(s, v);
 	DTSS_ASSERT((s->value_first == NULL) == (s->values.count == 0));
 }
 
@@ -105,6 +109,8 @@ static int put_check(struct dtss_sched *s, const char *name, size_t len)
 		return sched_problem(s, DTSS_E_TOO_BIG, "name", "1 to 400 bytes", 0);
 	if (mail_is_value_name(name))
 		return sched_problem(s, DTSS_E_INVALID, "name", "a name that is not reserved for mailboxes", 0);
+	if (cascade_is_value_name(name))
+		return sched_problem(s, DTSS_E_INVALID, "name", "a name that is not reserved for cancellations", 0);
 	if (len > DTSS_VALUE_BYTES_MAX)
 		return sched_problem(s, DTSS_E_TOO_BIG, "data", "at most 1048576 bytes", 0);
 	return 0;
@@ -153,9 +159,48 @@ static int put_remove(struct dtss_sched *s, const struct dtss_time *now, struct 
 	return 0;
 }
 
+/* Fills a value that has room. A cascade may change its stage, so it is linked anew. */
+static void value_fill(struct dtss_sched *s, struct value *v, int is_new, const void *data, size_t len)
+{
+	const int moves = !is_new && cascade_is_value_name(v->name);
+
+	if (moves)
+		value_unlink(s, v);
+	memcpy(v->data, data, len);
+	v->len = len;
+	if (is_new || moves)
+		value_link(s, v);
+}
+
+int value_write(struct dtss_sched *s, const struct dtss_time *now, const char *name, const void *data, size_t len)
+{
+	struct value *v = value_find(s, name), *made = NULL;
+
+	if (!data && !value_is_archive(name))
+		return put_remove(s, now, v);
+	if (!v)
+		v = made = value_new(s, name);
+	if (!v || value_room(s, v, len) != 0 || put_reserve(s, len) != 0) {
+		if (made)
+			value_free(s, made);
+		return DTSS_E_NOMEM;
+	}
+	value_fill(s, v, made != NULL, data ? data : "", len);
+	/* An archive value stays in the table until its batch is closed, so that it is written once. */
+	v->gone = !data;
+	put_event(s, now, v);
+	return 0;
+}
+
+static int put_exceeds_limit(const struct dtss_sched *s, const char *name)
+{
+	const size_t counted = s->values.count - s->limits.buckets - s->claims - s->mail.count - s->cascades.count;
+
+	return counted >= DTSS_VALUES_MAX && !value_is_claim(name) && !value_is_archive(name) && !value_find(s, name);
+}
+
 static int put_value(struct dtss_sched *s, const struct dtss_time *now, const char *name, const void *data, size_t len)
 {
-	struct value *v, *made = NULL;
 	int error;
 
 	if (!s->epoch)
@@ -165,31 +210,13 @@ static int put_value(struct dtss_sched *s, const struct dtss_time *now, const ch
 	error = put_check(s, name, len);
 	if (error)
 		return error;
-	v = value_find(s, name);
 	if (data && now && strncmp(name, GROUP_KIND, GROUP_KIND_LEN) == 0)
 		return group_put(s, *now, name + GROUP_KIND_LEN, data, len);
 	if (data && now && strncmp(name, PENDING_KIND, sizeof PENDING_KIND - 1) == 0)
 		return pending_put(s, *now, name, data, len);
-	if (!data && !value_is_archive(name))
-		return put_remove(s, now, v);
-	if (!v && now && !value_is_claim(name) && !value_is_archive(name) &&
-	    s->values.count - s->limits.buckets - s->claims - s->mail.count >= DTSS_VALUES_MAX)
+	if (data && now && put_exceeds_limit(s, name))
 		return sched_problem(s, DTSS_E_FULL, "name", "at most 1000000 values", 0);
-	if (!v)
-		v = made = value_new(s, name);
-	if (!v || value_room(s, v, len) != 0 || put_reserve(s, len) != 0) {
-		if (made)
-			value_free(s, made);
-		return DTSS_E_NOMEM;
-	}
-	memcpy(v->data, data ? data : "", len);
-	v->len = len;
-	v->gone =
-		!data; /* An archive value stays in the table until its batch is closed, so that it is written once. */
-	if (made)
-		value_link(s, v);
-	put_event(s, now, v);
-	return 0;
+	return value_write(s, now, name, data, len);
 }
 
 int value_put(struct dtss_sched *s, struct dtss_time now, const char *name, const void *data, size_t len)
@@ -285,9 +312,6 @@ int value_load(struct dtss_sched *s, const struct dtss_value_record *r)
 			value_free(s, made);
 		return DTSS_E_NOMEM;
 	}
-	memcpy(v->data, r->data, r->len);
-	v->len = r->len;
-	if (made)
-		value_link(s, v);
+	value_fill(s, v, made != NULL, r->data, r->len);
 	return 0;
 }

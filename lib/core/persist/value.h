@@ -9,7 +9,8 @@ struct group;
 
 /* Of value_put(): the engine keeps it, and does not look inside. */
 struct value {
-	struct value *next, *prev; /* as they were first put */
+	struct value *next, *prev;   /* as they were first put */
+	struct value *older, *newer; /* of a cascade: in the list of its stage */
 	uint64_t hash;
 	uint8_t *data;
 	size_t len, cap;

@@ -488,6 +488,7 @@ int dtss_sched_explain(struct dtss_sched *s, struct dtss_time now, dtss_task_id 
 		e.why = DTSS_WHY_FINISHED;
 		explain_outcome(&out, t->state, t->cause);
 		explain_replaced(&out, &task_kin(t)->links);
+		cascade_explain(&out, &task_kin(t)->links);
 		explain_flow(&out, t->state, t->cause, &task_kin(t)->links);
 		if (task_kin(t)->links.array.count) {
 			sentence_add(&out, "; ");

@@ -1,8 +1,19 @@
 /* SPDX-License-Identifier: MIT */
 #include "core/engine.h"
 
+/* Makes room for the cancellation, and begins the task's cascade. An error changes nothing. */
+static int cancel_prepare(struct dtss_sched *s, struct dtss_time now, struct task *t, uint64_t ancestor)
+{
+	if (ancestor && !kin_get(s, t))
+		return DTSS_E_NOMEM;
+	if (!cascade_is_needed(t))
+		return batch_reserve(s, 2, 2 * BATCH_BYTES);
+	return batch_reserve(s, 3, 3 * BATCH_BYTES) != 0 ? DTSS_E_NOMEM : cascade_begin_for(s, now, t);
+}
+
 /* The task is cancelled at once. Its attempt keeps slot and fence until it is reported ended or its lease expires. */
-int dtss_sched_cancel(struct dtss_sched *s, struct dtss_time now, dtss_task_id id, int *ret_stopping)
+static int cancel_apply(struct dtss_sched *s, struct dtss_time now, dtss_task_id id, uint64_t ancestor,
+			int *ret_stopping)
 {
 	struct task *t = task_any(s, id.v);
 	struct attempt *a;
@@ -20,8 +31,10 @@ int dtss_sched_cancel(struct dtss_sched *s, struct dtss_time now, dtss_task_id i
 	}
 	if (dtss_task_state_terminal(t->state))
 		return sched_refuse(s, DTSS_E_STATE, DTSS_REASON_TASK_FINISHED, "state", "a task that has not ended");
-	if (batch_reserve(s, 2, 2 * BATCH_BYTES) != 0)
+	if (cancel_prepare(s, now, t, ancestor) != 0)
 		return DTSS_E_NOMEM;
+	if (ancestor)
+		t->kin->links.cancelled_with = ancestor;
 	a = task_live(t);
 	if (a) {
 		a->state = DTSS_ATTEMPT_STOPPING;
@@ -41,4 +54,14 @@ int dtss_sched_cancel(struct dtss_sched *s, struct dtss_time now, dtss_task_id i
 		*ret_stopping = stopping;
 	DTSS_ASSERT(t->state == DTSS_TASK_CANCELLED);
 	return 0;
+}
+
+int dtss_sched_cancel(struct dtss_sched *s, struct dtss_time now, dtss_task_id id, int *ret_stopping)
+{
+	return cancel_apply(s, now, id, 0, ret_stopping);
+}
+
+int cascade_cancel(struct dtss_sched *s, struct dtss_time now, dtss_task_id id, uint64_t ancestor)
+{
+	return cancel_apply(s, now, id, ancestor, NULL);
 }

@@ -34,10 +34,20 @@ static int recall_stops_tasks(uint32_t type)
 	       type == DTSS_REQUEST_QUEUE_SET || type == DTSS_REQUEST_CORDON || type == DTSS_REQUEST_DRAIN;
 }
 
+/* S81: a cancellation is acknowledged after the sweep. A node that does not tick assigns no task either, so it does not wait. */
+static int recall_awaits_sweep(const struct dtss_node *n, const struct node_request *r)
+{
+	const int cancels = r->answer.type == DTSS_REQUEST_CANCEL || r->answer.type == DTSS_REQUEST_MANY;
+
+	return cancels && n->sched != NULL && !n->quiet && !n->leaving && cascade_is_sweeping(n->sched);
+}
+
 int node_recall_delays(struct dtss_node *n, struct node_request *r)
 {
 	if (!recall_stops_tasks(r->answer.type) || r->answer.result != 0 || r->recall_until_ns != 0 ||
-	    n->sched == NULL || r->whole != NULL || !prefetch_any_stopped(n->sched, n->awake_ns))
+	    n->sched == NULL || r->whole != NULL)
+		return 0;
+	if (!recall_awaits_sweep(n, r) && !prefetch_any_stopped(n->sched, n->awake_ns))
 		return 0;
 	recall_wait(n, r, n->awake_ns);
 	return 1;
@@ -50,6 +60,8 @@ int node_recall_round(struct dtss_node *n, struct dtss_time now)
 
 	for (struct node_request *r = n->recalling.head, *next; r != NULL; r = next) {
 		next = r->next;
+		if (r->resume == NULL && recall_awaits_sweep(n, r))
+			continue;
 		if (n->sched != NULL && now.mono_ns < r->recall_until_ns &&
 		    (r->resume != NULL ? prefetch_holds(n->sched, r->task) : any_stopped))
 			continue;

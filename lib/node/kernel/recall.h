@@ -9,7 +9,7 @@
  * or has started, or after PREFETCH_RECALL_MS.
  */
 void node_recall_then(struct dtss_node *n, struct dtss_time now, struct node_request *r, node_resume *operation);
-/* Returns 1 if it keeps a complete response back, because a task that the request has stopped could still start. */
+/* Returns 1 if it keeps a complete response back, because a task that the request stops could still start. */
 int node_recall_delays(struct dtss_node *n, struct node_request *r);
 /* Continues the waiting requests. It must precede the tick, which would assign a returned task again. Returns 1 if any went on. */
 int node_recall_round(struct dtss_node *n, struct dtss_time now);

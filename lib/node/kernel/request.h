@@ -67,7 +67,9 @@ union request_op {
 		size_t warn_at;        /* The search for warnings continues with this task. */
 		size_t outcome_at;     /* The outcomes of the keys of all earlier tasks have been read. */
 		size_t attached_count; /* So many outbox rows have their complete ancestors. */
-		struct dtss_submitter submitter;    /* Its task is reset to 0 once a lookup has accepted it. */
+		struct dtss_submitter submitter; /* Its task is reset to 0 once a lookup has accepted it. */
+		dtss_task_id parent;             /* the submitter's task, from when it is attached or checked; or 0 */
+		int64_t parent_created_ns;       /* 0 unless a lookup has found it */
 		struct mail_submission *submission; /* NULL unless a step of a job makes the request */
 		node_resume *looked_up;             /* continues the request after that lookup */
 		uint8_t is_follow_up; /* 1: it comes from a task, and may use the allowance of a full store. */

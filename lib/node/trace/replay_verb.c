@@ -237,6 +237,16 @@ static int replay_barrier(struct dtss_replay *r, struct wire_in *in)
 	return replay_whole(in) ? barrier_set(r->sched, r->info.now, filter, len, below) : 0;
 }
 
+static int replay_cascade(struct dtss_sched *s, struct dtss_time now, dtss_task_id first, uint64_t cancelled_ns)
+{
+	return cascade_begin(s, now, first.v, (int64_t)cancelled_ns);
+}
+
+static int replay_announced(struct dtss_sched *s, struct dtss_time now, dtss_task_id first, uint64_t cancelled_ns)
+{
+	return cascade_announced(s, now, first.v, (int64_t)cancelled_ns);
+}
+
 /* A call with simple arguments names the engine's function. Any other call has a function that decodes its frame. */
 static const struct replay_method {
 	int (*by_name)(struct dtss_sched *s, struct dtss_time now, const char *name);
@@ -257,6 +267,8 @@ static const struct replay_method {
 	[TRACE_LEAVE] = { .by_number = dtss_sched_leave },
 	[TRACE_AWAIT] = { .by_number = absence_await },
 	[TRACE_MAIL_REMOVE] = { .by_number = mail_remove },
+	[TRACE_CASCADE_END] = { .by_number = cascade_forget },
+	[TRACE_PARENT] = { .by_number = cascade_note_parent },
 	[TRACE_HOLD] = { .by_task = dtss_sched_hold },
 	[TRACE_RELEASE] = { .by_task = dtss_sched_release },
 	[TRACE_PROMOTE] = { .by_task = dtss_sched_promote },
@@ -271,6 +283,9 @@ static const struct replay_method {
 	[TRACE_EXTEND] = { .by_task_and_number = lease_extend },
 	[TRACE_STOP_BY] = { .by_task_and_number = lease_stop_by },
 	[TRACE_TIMEOUT] = { .by_task_and_number = timeout_set },
+	[TRACE_CASCADE] = { .by_task_and_number = replay_cascade },
+	[TRACE_ANNOUNCED] = { .by_task_and_number = replay_announced },
+	[TRACE_CANCEL_WITH] = { .by_task_and_number = cascade_cancel },
 	[TRACE_CANCEL] = { .decode = replay_cancel },
 	[TRACE_PRIORITY] = { .decode = replay_priority },
 	[TRACE_BARRIER] = { .decode = replay_barrier },

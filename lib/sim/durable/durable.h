@@ -14,10 +14,14 @@
  *      handler.c    one run of a job
  *      operator.c   the programs, and the requests from outside
  *      invariant.c  S31 and S76 to S80
+ *      family.c     further descendants, and S81
  */
 #define DURABLE_JOBS 3
 #define DURABLE_OPS 10     /* of one program */
 #define DURABLE_CHILDREN 3 /* of one submit */
+#define DURABLE_DESCENDANTS 24
+#define DURABLE_DESCENDANT_PAYLOAD_LEN 2                     /* the indices of its job and of itself */
+#define DURABLE_UNFINISHED ((1u << DTSS_TASK_SUCCEEDED) - 1) /* a set of states */
 #define DURABLE_WORKERS 2
 #define DURABLE_SLOTS 2
 #define DURABLE_STREAM_MAX 1024
@@ -75,13 +79,29 @@ struct durable_job {
 	uint64_t suspended_fence;       /* of the last run that has suspended */
 	uint32_t pending;               /* the set of that run's pending waits */
 	uint32_t overdue_ticks;         /* It has been delayed for this long although one of them is over. */
+	int may_be_cancelled;           /* Its cancellation has been requested, so its children may have no results. */
+	int is_cancelled;               /* That has been acknowledged, and no retry has been requested since. */
+	int is_retry_due;               /* The operator repeats a retry until it is acknowledged. */
+};
+
+struct durable_descendant {
+	struct durable_job *job;
+	const struct durable_descendant *parent; /* NULL: the job, or one of the children in its program */
+	int is_detached;
+	int is_attached;  /* to the job, through all its ancestors */
+	int is_cancelled; /* Its cancellation has been acknowledged. */
+	uint64_t delay_ms;
+	dtss_task_id task; /* 0: its submission has not been acknowledged. */
+	uint8_t payload[DURABLE_DESCENDANT_PAYLOAD_LEN];
+	char key[SIM_NAME_MAX];
 };
 
 enum durable_stage {
 	DURABLE_FREE,
 	DURABLE_READING,
 	DURABLE_REPLAYING,
-	DURABLE_ASKING, /* The operation's own request is due or under way. */
+	DURABLE_ASKING,   /* The operation's own request is due or under way. */
+	DURABLE_SPAWNING, /* It submits a descendant. */
 	DURABLE_FETCHING,
 	DURABLE_RECORDING,
 	DURABLE_RETURNING, /* A child stores its result. */
@@ -91,6 +111,9 @@ enum durable_stage {
 struct durable_run {
 	enum durable_stage stage;
 	struct durable_job *job;
+	const struct durable_descendant *descendant; /* the one that runs, or NULL */
+	struct durable_descendant *planned;          /* of DURABLE_SPAWNING */
+	enum durable_stage after_spawning;
 	dtss_task_id task;
 	uint64_t fence;
 	uint32_t history;  /* enum dtss_steps_history */
@@ -117,6 +140,7 @@ struct durable_operator {
 	uint64_t token; /* of the request that is under way, or 0 */
 	uint32_t type;
 	struct durable_job *job;
+	struct durable_descendant *descendant; /* the one that a CANCEL names, or NULL */
 	enum durable_name name;
 	uint32_t value;
 	int is_undecided;
@@ -132,6 +156,8 @@ struct durable {
 	struct durable_worker workers[DURABLE_WORKERS];
 	struct durable_operator outsider;
 	struct durable_job jobs[DURABLE_JOBS];
+	struct durable_descendant descendants[DURABLE_DESCENDANTS];
+	size_t descendant_count;
 	uint64_t tokens;
 	int has_faults;
 	int has_retention; /* Children are removed as soon as nothing needs them. */
@@ -158,6 +184,13 @@ void durable_draw_program(struct durable *d, struct durable_job *job);
 void durable_operate(struct durable *d);
 /* Returns 1 once the operator has seen every job succeed or be cancelled. */
 int durable_is_finished(const struct durable *d);
+
+/* ---- family.c ---- */
+
+/* Returns a new descendant for the run to submit, or NULL if it submits none. */
+struct durable_descendant *durable_plan_descendant(struct durable *d, const struct durable_run *run);
+struct dtss_task_spec durable_descendant_spec(const struct durable *d, struct durable_descendant *planned);
+void durable_check_family(struct durable *d); /* The scheduler must lead. */
 
 /* ---- invariant.c: each of these reports a violation to the simulator ---- */
 

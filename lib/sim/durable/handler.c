@@ -76,6 +76,15 @@ static void handler_record(struct durable_run *run, struct dtss_step_record reco
 
 /* ---- replay ---- */
 
+/* The run may submit a descendant before it goes on with its current stage. */
+static void handler_may_spawn(struct durable *d, struct durable_run *run)
+{
+	run->planned = durable_plan_descendant(d, run);
+	run->after_spawning = run->stage;
+	if (run->planned != NULL)
+		run->stage = DURABLE_SPAWNING;
+}
+
 static void handler_end(struct durable_run *run, struct dtss_attempt_facts facts)
 {
 	facts.size = sizeof facts;
@@ -133,6 +142,8 @@ static void handler_replay(struct durable *d, struct durable_run *run)
 		}
 		if (!op->is_done && !durable_find_record(&run->stream, run->at, &record)) {
 			handler_start_op(run, op);
+			if (op->kind == DURABLE_STEP)
+				handler_may_spawn(d, run);
 			return;
 		}
 	}
@@ -202,6 +213,19 @@ static void handler_ask_submit(struct durable *d, struct dtss_node *node, struct
 			(struct dtss_request){ .type = DTSS_REQUEST_SUBMIT,
 					       .u.submit = { specs, count },
 					       .submitter = handler_submitter(run) });
+}
+
+static void handler_ask_spawn(struct durable *d, struct dtss_node *node, struct durable_run *run)
+{
+	const struct dtss_task_spec spec = durable_descendant_spec(d, run->planned);
+	const struct dtss_submitter submitter = { .task = run->task,
+						  .fence = run->fence,
+						  .detach = (uint64_t)run->planned->is_detached,
+						  .durable = run->after_spawning == DURABLE_RECORDING };
+
+	handler_request(
+		d, node, run,
+		(struct dtss_request){ .type = DTSS_REQUEST_SUBMIT, .u.submit = { &spec, 1 }, .submitter = submitter });
 }
 
 static struct durable_job *handler_peer(struct durable *d, const struct durable_run *run)
@@ -288,6 +312,9 @@ static void handler_advance(struct durable *d, struct dtss_node *node, struct du
 	case DURABLE_ASKING:
 		handler_ask_op(d, node, run);
 		break;
+	case DURABLE_SPAWNING:
+		handler_ask_spawn(d, node, run);
+		break;
 	case DURABLE_FETCHING:
 		handler_ask_read(d, node, run, handler_fetched_child(run), DTSS_LOG_RESULT);
 		break;
@@ -365,8 +392,9 @@ static void handler_got_result(struct durable *d, struct durable_run *run, const
 {
 	const struct durable_op *ops = run->job->ops;
 	const dtss_task_id child = handler_fetched_child(run);
+	const int is_missing = answer->result != 0 || answer->u.log.len != sizeof child.v;
 
-	if (answer->u.log.len != sizeof child.v || memcmp(answer->u.log.data, &child.v, sizeof child.v) != 0)
+	if (is_missing ? !run->job->may_be_cancelled : memcmp(answer->u.log.data, &child.v, sizeof child.v) != 0)
 		sim_violate(d->sim, "S79", "a child has the wrong result", child.v, answer->u.log.len);
 	if (++run->fetched < ops[ops[run->at].submit].child_count)
 		return;
@@ -395,6 +423,8 @@ static void handler_refused(struct durable *d, struct durable_run *run, const st
 		handler_record(run, (struct dtss_step_record){ .kind = DTSS_STEP_ERROR });
 		return;
 	}
+	if (reason == DTSS_REASON_SUBMITTER_CANCELLED)
+		SOMETIMES(d->sim, SIM_PROBE_LATE_CHILD_REFUSED);
 	if (answer->result != DTSS_E_FENCED && sched && dtss_sched_fence_live(sched, run->task, run->fence) &&
 	    dtss_sched_task_get(sched, run->task, &view) == 0 && !view.stopping)
 		sim_violate(d->sim, "S79", "a request of a durable job was refused", answer->type, reason);
@@ -407,12 +437,15 @@ static void handler_answered(struct durable *d, struct dtss_node *node, struct d
 	run->token = 0;
 	if (dtss_error_is_temporary(answer->result))
 		return;
-	if (answer->result != 0) {
+	if (run->stage == DURABLE_FETCHING && (answer->result == 0 || run->job->may_be_cancelled)) {
+		handler_got_result(d, run, answer);
+	} else if (answer->result != 0) {
 		handler_refused(d, run, answer, dtss_node_answer_reason(node, answer));
 	} else if (run->stage == DURABLE_READING) {
 		handler_got_steps(d, run, answer);
-	} else if (run->stage == DURABLE_FETCHING) {
-		handler_got_result(d, run, answer);
+	} else if (run->stage == DURABLE_SPAWNING) {
+		run->planned->task = answer->u.submit.ids[0];
+		run->stage = run->after_spawning;
 	} else if (run->stage == DURABLE_RETURNING) {
 		handler_end(run, (struct dtss_attempt_facts){ 0 });
 	} else if (run->stage == DURABLE_RECORDING) {
@@ -439,9 +472,13 @@ static void handler_take(struct durable *d, struct dtss_node *node, struct durab
 		return;
 	payload = work.spec->payload;
 	*run = (struct durable_run){ .job = &d->jobs[payload[0]], .task = work.task, .fence = work.fence };
-	if (work.spec->payload_len == HANDLER_CHILD_PAYLOAD_LEN) {
+	if (work.spec->payload_len == HANDLER_CHILD_PAYLOAD_LEN)
 		durable_check_child(d, &run->job->ops[payload[1]].children[payload[2]], work.task);
+	if (work.spec->payload_len == DURABLE_DESCENDANT_PAYLOAD_LEN)
+		run->descendant = &d->descendants[payload[1]];
+	if (strcmp(work.spec->queue, DURABLE_CHILD_QUEUE) == 0) {
 		run->stage = DURABLE_RETURNING;
+		handler_may_spawn(d, run);
 		return;
 	}
 	run->history = dtss_node_work_history(node, work.fence);

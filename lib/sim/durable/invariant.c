@@ -124,6 +124,7 @@ void durable_check_tick(struct durable *d)
 		return;
 	for (struct durable_job *job = d->jobs; job < d->jobs + DURABLE_JOBS; job++)
 		invariant_check_job(d, job);
+	durable_check_family(d);
 }
 
 /* ---- the end ---- */

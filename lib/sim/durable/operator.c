@@ -3,7 +3,7 @@
 #include "sim/durable/durable.h"
 
 #define OPERATOR_TIMEOUT_MS_MAX 1500
-#define OPERATOR_CANCEL_SHARE 20 /* One in so many chances to cancel a job is taken. */
+#define OPERATOR_CANCEL_SHARE 8 /* One in so many chances to cancel a job is taken. */
 
 const char *durable_name_text(uint32_t name)
 {
@@ -128,8 +128,9 @@ static void operator_begin_send(struct durable *d, struct durable_job *job)
 static uint32_t operator_draw_control(struct durable *d, const struct durable_job *job)
 {
 	const uint64_t choice = d->has_faults ? sim_choose(d->sim, 6) : 0;
+	const int retries_cancelled = job->state == DTSS_TASK_CANCELLED && choice == 1 && !d->has_retention;
 
-	if (job->state == DTSS_TASK_FAILED && choice < 3)
+	if (job->is_retry_due || retries_cancelled || (job->state == DTSS_TASK_FAILED && choice < 3))
 		return DTSS_REQUEST_RETRY;
 	if (job->state == DTSS_TASK_HELD && choice < 3)
 		return DTSS_REQUEST_RELEASE;
@@ -148,7 +149,22 @@ static void operator_control(struct durable *d, struct durable_job *job)
 
 	if (type == DTSS_REQUEST_RELEASE) /* It may take effect without a response. */
 		job->state = DTSS_TASK_NEW;
+	if (type == DTSS_REQUEST_RETRY) {
+		job->is_retry_due = 1;
+		job->is_cancelled = 0;
+	}
+	job->may_be_cancelled |= type == DTSS_REQUEST_CANCEL;
 	operator_request(d, (struct dtss_request){ .type = type, .u.task = job->newest });
+}
+
+static void operator_cancel_descendant(struct durable *d)
+{
+	struct durable_descendant *descendant = &d->descendants[sim_choose(d->sim, DURABLE_DESCENDANTS)];
+
+	if (descendant->task.v == 0)
+		return;
+	d->outsider.descendant = descendant;
+	operator_request(d, (struct dtss_request){ .type = DTSS_REQUEST_CANCEL, .u.task = descendant->task });
 }
 
 static void operator_act(struct durable *d)
@@ -157,12 +173,15 @@ static void operator_act(struct durable *d)
 	const uint64_t action = sim_choose(d->sim, 8);
 
 	d->outsider.job = job;
+	d->outsider.descendant = NULL;
 	if (job->first.v == 0)
 		operator_submit(d, job);
 	else if (action < 2)
 		operator_control(d, job);
 	else if (action == 2)
 		operator_begin_send(d, job);
+	else if (action == 3 && d->has_faults && sim_choose(d->sim, 4) == 3)
+		operator_cancel_descendant(d);
 }
 
 /* ---- responses ---- */
@@ -203,8 +222,16 @@ static void operator_answered(struct durable *d, const struct dtss_answer *answe
 		job->state = answer->u.task->state;
 	} else if (answer->type == DTSS_REQUEST_RETRY) {
 		SOMETIMES(d->sim, SIM_PROBE_DURABLE_RETRIED);
+		if (job->state == DTSS_TASK_CANCELLED)
+			SOMETIMES(d->sim, SIM_PROBE_CANCELLED_RETRIED);
 		job->newest = answer->u.retry;
 		job->state = DTSS_TASK_NEW;
+		job->is_retry_due = 0;
+	} else if (answer->type == DTSS_REQUEST_CANCEL && d->outsider.descendant != NULL) {
+		SOMETIMES(d->sim, SIM_PROBE_DESCENDANT_CANCELLED);
+		d->outsider.descendant->is_cancelled = 1;
+	} else if (answer->type == DTSS_REQUEST_CANCEL) {
+		job->is_cancelled = 1;
 	}
 }
 
@@ -225,7 +252,7 @@ void durable_operate(struct durable *d)
 int durable_is_finished(const struct durable *d)
 {
 	for (const struct durable_job *job = d->jobs; job < d->jobs + DURABLE_JOBS; job++)
-		if (job->state != DTSS_TASK_SUCCEEDED && job->state != DTSS_TASK_CANCELLED)
+		if (job->is_retry_due || (job->state != DTSS_TASK_SUCCEEDED && job->state != DTSS_TASK_CANCELLED))
 			return 0;
 	return !d->outsider.is_undecided;
 }

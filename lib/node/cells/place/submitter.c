@@ -46,7 +46,7 @@ static void submitter_resume(struct dtss_node *n, struct dtss_time now, struct n
 	if (r->keep.failed)
 		node_answer(n, r, DTSS_E_NOMEM, 0);
 	else
-		submitter_found(n, now, r, task, links.retried_by.v);
+		submitter_found(n, now, r, task, &(struct record_links){ .successor = links.retried_by.v });
 }
 
 /* node_request_resume() records the request's actor on the tasks that it creates. */
@@ -73,7 +73,7 @@ int cell_submitter_look_up(struct dtss_node *n, struct dtss_time now, struct nod
 	if (cell == cell_self(n))
 		return 0;
 	if (cell_peer_problem(n, cell) != NULL) {
-		submitter_found(n, now, r, NULL, 0);
+		submitter_found(n, now, r, NULL, NULL);
 	} else if (cell_detour_begin(n, r) != 0) {
 		node_answer(n, r, DTSS_E_NOMEM, 0);
 	} else if (cell_ask(n, now, r, cell, &get, CELL_ASK_LOCAL | CELL_ASK_SYSTEM, submitter_answered) == NULL) {

@@ -2,6 +2,7 @@
 #include "codec/task/ancestors.h"
 #include "node/ops/mail/child.h"
 #include "node/ops/mail/mail.h"
+#include "node/ops/task/attach.h"
 
 /*
  * A worker does not know the first try of its job, so an outbox row names only the task that has written it. The row is often read
@@ -28,14 +29,11 @@ static uint64_t row_parent_next(const struct node_request *r)
 }
 
 /* Completes the next task, and those after it that have the same parent. */
-static void row_parent_attach(struct node_request *r, const char *older, uint64_t first)
+static void row_parent_attach(const struct dtss_node *n, struct node_request *r, const char *older, uint64_t first)
 {
 	const uint64_t parent = row_parent_next(r);
-	char ancestors[DTSS_ANCESTORS_LEN_MAX + 1];
-	const char *kept;
+	const char *kept = attach_ancestors(n, r, older, first);
 
-	ancestors_extend(older, first, ancestors);
-	kept = keep_string(&r->keep, ancestors);
 	while (OP_SUBMIT(r).attached_count < r->deps.count && row_parent_next(r) == parent)
 		r->deps.specs[OP_SUBMIT(r).attached_count++].ancestors = kept;
 }
@@ -53,7 +51,7 @@ static int row_parent_from_engine(struct dtss_node *n, struct node_request *r)
 	}
 	rc = dtss_sched_task_get(n->sched, id, &parent);
 	if (rc == 0)
-		row_parent_attach(r, parent.spec->ancestors, mail_first(n->sched, id));
+		row_parent_attach(n, r, parent.spec->ancestors, mail_first(n->sched, id));
 	return rc;
 }
 
@@ -89,10 +87,10 @@ static void row_parent_read(struct dtss_node *n, struct dtss_time now, struct no
 	}
 	rc = node_found_task(n, id, done, &found);
 	if (rc == 0) {
-		row_parent_attach(r, found.view->spec->ancestors, node_mail_first(found.view, &found.links));
+		row_parent_attach(n, r, found.view->spec->ancestors, node_mail_first(found.view, &found.links));
 		node_found_free(n, &found);
 	} else if (rc == DTSS_E_NOT_FOUND || rc == DTSS_E_CORRUPT) {
-		row_parent_attach(r, NULL, id);
+		row_parent_attach(n, r, NULL, id);
 	} else {
 		node_answer(n, r, rc, 0);
 		return;

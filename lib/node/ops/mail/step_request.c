@@ -4,10 +4,10 @@
 #include "codec/body/body.h"
 #include "codec/request.h"
 #include "codec/spec_flow.h"
-#include "codec/task/ancestors.h"
 #include "node/kernel/cluster/gate.h"
 #include "node/ops/mail/child.h"
 #include "node/ops/mail/mail.h"
+#include "node/ops/task/attach.h"
 #include "node/ops/task/submitter.h"
 
 /*
@@ -75,30 +75,6 @@ static void step_send(struct dtss_node *n, struct dtss_time now, struct node_req
 		node_request_begin(n, now, r, &request);
 }
 
-/* Returns copies of the tasks that name their ancestors, or NULL if there is no memory. A detached task has none. */
-static const struct dtss_task_spec *step_adopt(struct dtss_node *n, struct node_request *r,
-					       const struct dtss_request *request)
-{
-	const struct dtss_task_spec *theirs = request->u.submit.specs;
-	char ancestors[DTSS_ANCESTORS_LEN_MAX + 1];
-	struct dtss_task_view parent = { 0 };
-	struct dtss_task_spec *specs;
-	const char *kept;
-
-	if (request->submitter.detach)
-		return theirs;
-	if (dtss_sched_task_get(n->sched, request->submitter.task, &parent) != 0)
-		return NULL;
-	ancestors_extend(parent.spec->ancestors, mail_first(n->sched, parent.id), ancestors);
-	kept = keep_string(&r->keep, ancestors);
-	specs = keep_array(&r->keep, request->u.submit.count, sizeof *specs);
-	for (size_t i = 0; specs != NULL && i < request->u.submit.count; i++) {
-		(void)size_import(&specs[i], sizeof specs[i], (const char *)theirs + i * theirs->size);
-		specs[i].ancestors = kept;
-	}
-	return specs;
-}
-
 /* Returns 1 if it has answered r, because the step has submitted its tasks before, or with an error. */
 static int step_find_submission(struct dtss_node *n, struct node_request *r, struct mail_submission *submission)
 {
@@ -136,12 +112,11 @@ static void step_submit(struct dtss_node *n, struct dtss_time now, struct node_r
 	once.client = client;
 	once.key = step_key(r, request.submitter.step, submission.steps_from);
 	request.once = r->once = node_once_keep(&r->keep, &once);
-	request.u.submit.specs = step_adopt(n, r, &request);
 	request.submitter.step = NULL;
 	request.cell_flags &= ~(uint32_t)DTSS_CELLS_REPEATED; /* Every repetition comes through this cell. */
 	r->cell.flags &= ~(uint32_t)DTSS_CELLS_REPEATED;
 	OP_SUBMIT(r).submission = keep_bytes(&r->keep, &submission, sizeof submission);
-	if (r->keep.failed || request.u.submit.specs == NULL) {
+	if (r->keep.failed || (!request.submitter.detach && attach_tasks(n, now, r, &request) != 0)) {
 		r->once = NULL;
 		node_answer(n, r, DTSS_E_NOMEM, 0);
 	} else {
@@ -167,7 +142,7 @@ void node_step_submitted(struct dtss_node *n, struct node_request *r)
 static int step_refuse_ancestors(struct dtss_node *n, struct node_request *r, const struct dtss_request *request)
 {
 	const struct dtss_task_spec *specs = request->u.submit.specs;
-	const int is_from_client = OP_SUBMIT(r).submission == NULL && r->sender.origin == NULL && r->cell.part == NULL;
+	const int is_from_client = OP_SUBMIT(r).parent.v == 0 && r->sender.origin == NULL && r->cell.part == NULL;
 	const int is_from_outbox = r->once != NULL && r->once->part == ONCE_RECEIPT; /* See row_parent.c. */
 
 	if (!is_from_client || is_from_outbox || specs == NULL || request->u.submit.count > DTSS_SUBMIT_MANY_MAX)
@@ -195,9 +170,10 @@ int node_step_request(struct dtss_node *n, struct dtss_time now, struct node_req
 
 	if (request->type == DTSS_REQUEST_SUBMIT && step_refuse_ancestors(n, r, request))
 		return 1;
+	if (submitter->step == NULL && request->type == DTSS_REQUEST_SUBMIT)
+		return attach_request(n, now, r, request);
 	if (submitter->step == NULL)
-		return request->type == DTSS_REQUEST_SEND && n->sched != NULL &&
-		       submitter_refuse_superseded(n, r, submitter);
+		return n->sched != NULL && submitter_refuse_superseded(n, r, submitter);
 	rc = request_check(request, &problem);
 	if (rc < 0) {
 		node_answer_problem(n, r, rc, &problem);

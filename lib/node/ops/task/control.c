@@ -3,6 +3,7 @@
 #include "node/kernel/recall.h"
 #include "node/ops/ops.h"
 #include "node/ops/task/admission.h"
+#include "node/ops/task/cascade.h"
 
 /* The operations on one task. */
 
@@ -13,6 +14,15 @@ static int control_is_spared(struct dtss_node *n, const struct node_request *r)
 
 	return OP_CONTROL(r).spared_states != 0 && dtss_sched_task_get(n->sched, r->task, &view) == 0 &&
 	       OP_CONTROL(r).spared_states >> view.state & 1;
+}
+
+/* A bulk request selects unfinished tasks, so it does not mean the descendants of one that has just finished. */
+static int control_may_cancel_descendants(const struct dtss_node *n, const struct node_request *r, int rc)
+{
+	const int is_bulk = r->whole != NULL && r->whole->answer.type == DTSS_REQUEST_MANY;
+
+	return r->answer.type == DTSS_REQUEST_CANCEL && !is_bulk && (rc == DTSS_E_STATE || rc == DTSS_E_NOT_FOUND) &&
+	       sched_problem_reason(n->sched) == DTSS_REASON_TASK_FINISHED;
 }
 
 static void control_apply(struct dtss_node *n, struct dtss_time now, struct node_request *r,
@@ -33,7 +43,10 @@ static void control_apply(struct dtss_node *n, struct dtss_time now, struct node
 		rc = node_engine_priority(n, now, r->task, OP_CONTROL(r).priority);
 	if (stopping)
 		r->answer.u.cancel.stopping = 1;
-	node_answer_engine(n, r, rc, dtss_sched_seq(n->sched));
+	if (control_may_cancel_descendants(n, r, rc))
+		node_cascade_finished(n, now, r);
+	else
+		node_answer_engine(n, r, rc, dtss_sched_seq(n->sched));
 }
 
 void node_op_stop(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct dtss_request *request)

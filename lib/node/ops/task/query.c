@@ -148,6 +148,7 @@ void node_explain_task(struct dtss_node *n, struct dtss_time now, struct node_re
 			sentence_add_data(&out, spec_rejection(view->spec));
 		}
 		explain_replaced(&out, &r->links);
+		cascade_explain(&out, &r->links);
 		explain_flow(&out, view->state, view->cause, &r->links);
 		if (r->links.array.count > 0) {
 			sentence_add(&out, "; ");

@@ -5,6 +5,7 @@
 #include "node/ops/flow/after_run.h"
 #include "node/ops/mail/child.h"
 #include "node/ops/task/admission.h"
+#include "node/ops/task/attach.h"
 #include "node/ops/task/graph_warn.h"
 #include "node/ops/task/submit_warn.h"
 #include "node/ops/task/submitter.h"
@@ -88,7 +89,7 @@ void node_submit_run(struct dtss_node *n, struct dtss_time now, struct node_requ
 		node_answer(n, r, DTSS_E_UNKNOWN, 0);
 		return;
 	}
-	if (node_store_refuse(n, r, specs, count))
+	if (attach_refuse(n, r, specs, count) || node_store_refuse(n, r, specs, count))
 		return;
 	if (r->keep.failed) {
 		node_answer(n, r, DTSS_E_NOMEM, 0);
@@ -216,6 +217,11 @@ void node_op_submit(struct dtss_node *n, struct dtss_time now, struct node_reque
 		submitter_look_up(n, now, r, node_submit_unpark);
 	if (submitter != SUBMITTER_ACCEPTED)
 		return;
+	if (attach_needs_parent(n, r, specs)) {
+		if (!node_submit_keep(n, r, specs, count))
+			attach_read_parent(n, now, r, node_submit_unpark);
+		return;
+	}
 	if (r->workflow != NULL && node_run_check_submit(n, r, specs, count))
 		return;
 	if (count > 1 && spec_check_payloads(specs, count, &problem) < 0) {

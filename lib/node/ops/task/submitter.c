@@ -3,6 +3,8 @@
 
 #include <stdio.h>
 #include "core/driver.h"
+#include "node/ops/mail/mail.h"
+#include "node/ops/task/attach.h"
 
 /* Returns 1 if the attempt has ended as its handler chose: it succeeded, failed, snoozed or gave way to an outage. */
 static int submitter_ended_by_itself(const struct dtss_task_view *task, size_t index)
@@ -19,8 +21,8 @@ static int submitter_ended_by_itself(const struct dtss_task_view *task, size_t i
  * Returns the reason for which the submitter is refused, or DTSS_REASON_NONE. A lost attempt is accepted until another one
  * replaces it, because its success would still count.
  */
-static uint32_t submitter_refusal(const struct dtss_submitter *submitter, const struct dtss_task_view *task,
-				  uint64_t successor)
+static uint32_t submitter_attempt_refusal(const struct dtss_submitter *submitter, const struct dtss_task_view *task,
+					  uint64_t successor)
 {
 	size_t index = 0;
 	int is_last, is_cancelled, has_ended;
@@ -43,6 +45,18 @@ static uint32_t submitter_refusal(const struct dtss_submitter *submitter, const 
 	if (has_ended && task->attempts[index].outcome.cause == DTSS_CAUSE_TIMEOUT)
 		return DTSS_REASON_SUBMITTER_TIMED_OUT;
 	return DTSS_REASON_NONE;
+}
+
+/* S81: a cancelled job gets no further attached child, not even from an attempt that had ended before. */
+static uint32_t submitter_refusal(const struct dtss_submitter *submitter, const struct dtss_task_view *task,
+				  uint64_t successor)
+{
+	const uint32_t reason = submitter_attempt_refusal(submitter, task, successor);
+
+	if (reason == DTSS_REASON_NONE && task->state == DTSS_TASK_CANCELLED &&
+	    attach_applies(submitter, task->spec->ancestors))
+		return DTSS_REASON_SUBMITTER_CANCELLED;
+	return reason;
 }
 
 /* The response waits for the commit, because a crash could still undo the cancellation that it reports. */
@@ -118,6 +132,7 @@ enum submitter_check submitter_check(struct dtss_node *n, struct node_request *r
 
 	if (submitter->task.v == 0)
 		return SUBMITTER_ACCEPTED;
+	OP_SUBMIT(r).parent = submitter->task;
 	if (attempt_is_wanted(n->sched, submitter->task, submitter->fence))
 		return submitter_refuse_itself(n, r, specs, count) ? SUBMITTER_REFUSED : SUBMITTER_ACCEPTED;
 	if (node_submit_adds(n, specs, count) <= 0) /* S2: a repeated submission still finds its tasks. */
@@ -153,11 +168,15 @@ int submitter_refuse_ended(struct dtss_node *n, struct node_request *r, const st
 }
 
 void submitter_found(struct dtss_node *n, struct dtss_time now, struct node_request *r,
-		     const struct dtss_task_view *task, uint64_t successor)
+		     const struct dtss_task_view *task, const struct record_links *links)
 {
 	struct dtss_submitter *submitter = &OP_SUBMIT(r).submitter;
-	const uint32_t reason = task != NULL ? submitter_refusal(submitter, task, successor) : DTSS_REASON_NONE;
+	const uint32_t reason = task != NULL ? submitter_refusal(submitter, task, links->successor) : DTSS_REASON_NONE;
 
+	if (task != NULL && attach_found(n, r, task, node_mail_first(task, links)) != 0) {
+		node_answer(n, r, DTSS_E_NOMEM, 0);
+		return;
+	}
 	/* Another copy of the request may have been accepted during the lookup. */
 	if (reason == DTSS_REASON_NONE || node_submit_adds(n, r->deps.specs, r->deps.count) == 0) {
 		submitter->task.v = 0;
@@ -181,10 +200,10 @@ static void submitter_read(struct dtss_node *n, struct dtss_time now, struct nod
 	}
 	rc = node_found_task(n, id, done, &found);
 	if (rc == 0) {
-		submitter_found(n, now, r, found.view, found.links.successor);
+		submitter_found(n, now, r, found.view, &found.links);
 		node_found_free(n, &found);
 	} else if (rc == DTSS_E_NOT_FOUND || rc == DTSS_E_CORRUPT) {
-		submitter_found(n, now, r, NULL, 0);
+		submitter_found(n, now, r, NULL, NULL);
 	} else {
 		node_answer(n, r, rc, 0);
 	}

@@ -24,8 +24,8 @@ int submitter_refuse_superseded(struct dtss_node *n, struct node_request *r, con
 int submitter_refuse_ended(struct dtss_node *n, struct node_request *r, const struct dtss_submitter *submitter);
 /* Reads the submitting task, and then refuses r or calls resume. The request must own its tasks, in r->deps. */
 void submitter_look_up(struct dtss_node *n, struct dtss_time now, struct node_request *r, node_resume *resume);
-/* Completes that lookup. task is NULL if it was not found, and successor is the ID of its retry, or 0. */
+/* Completes that lookup. task and links are NULL if the task was not found. */
 void submitter_found(struct dtss_node *n, struct dtss_time now, struct node_request *r,
-		     const struct dtss_task_view *task, uint64_t successor);
+		     const struct dtss_task_view *task, const struct record_links *links);
 
 #endif

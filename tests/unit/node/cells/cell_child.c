@@ -2,6 +2,7 @@
 /* S79: a parent in cell 0, with children in any cell. */
 #include <check.h>
 #include <string.h>
+#include "node/ops/task/cascade.h"
 #include "support/cells/cell_net.h"
 
 Suite *suite_unit_cell_child(void);
@@ -154,6 +155,21 @@ START_TEST(a_step_submits_once_if_its_cell_crashes_before_the_response)
 }
 END_TEST
 
+/* Cell 1 has a cancellation of the parent that is newer than the running try, or older. */
+START_TEST(another_cell_refuses_only_the_children_of_a_cancelled_try)
+{
+	struct dtss_request request = { .type = DTSS_REQUEST_SUBMIT, .u.submit = { specs, 1 }, .submitter = parent };
+	const int64_t cancelled_ns = net_now(&net).wall_ns - (_i ? INT64_C(3600000000000) : 0);
+
+	request.submitter.durable = 1;
+	ck_assert_int_eq(net_ask(&net, 2, &request, &answer), 0);
+	act(DTSS_REQUEST_GET, answer.u.submit.ids[0]);
+	ck_assert_pstr_eq(answer.u.task->spec->ancestors, "1");
+	ck_assert_int_eq(node_engine_cascade_begin(net.cells[1].node, net_now(&net), 1, cancelled_ns), 1);
+	ck_assert_int_eq(net_ask(&net, 2, &request, &answer), _i ? 0 : DTSS_E_FENCED);
+}
+END_TEST
+
 START_TEST(a_step_sends_once_through_any_cell)
 {
 	struct dtss_send send = { sizeof send, .name = "note" };
@@ -245,6 +261,7 @@ Suite *suite_unit_cell_child(void)
 	tcase_add_loop_test(tcase, a_child_prefers_the_cell_of_its_parent, 0, CELLS);
 	tcase_add_loop_test(tcase, a_step_submits_once_across_cells_and_restarts, 0, 2);
 	tcase_add_test(tcase, a_step_submits_once_if_its_cell_crashes_before_the_response);
+	tcase_add_loop_test(tcase, another_cell_refuses_only_the_children_of_a_cancelled_try, 0, 2);
 	tcase_add_test(tcase, a_step_sends_once_through_any_cell);
 	tcase_add_test(tcase, a_parent_polls_the_jobs_of_other_cells);
 	tcase_add_test(tcase, a_wait_survives_a_restart);

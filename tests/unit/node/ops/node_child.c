@@ -280,7 +280,7 @@ START_TEST(a_child_names_the_root_and_its_nearest_ancestors)
 		take();
 	}
 	ck_assert_str_eq(spec_of(parent.task)->ancestors, "1,5,6,7,8,9,10,11,12,13,14,15,16,17,18,19");
-	ck_assert_pstr_eq(spec_of(submit(NULL))->ancestors, NULL);
+	ck_assert_str_eq(spec_of(submit(NULL))->ancestors, "1,6,7,8,9,10,11,12,13,14,15,16,17,18,19,20");
 	child.ancestors = "1";
 	ck_assert_int_eq(submit_many(NULL, &child, 1), DTSS_E_INVALID);
 	ck_assert_int_eq(submit_many("c", &child, 1), DTSS_E_INVALID);
@@ -364,6 +364,7 @@ START_TEST(one_job_wakes_all_that_wait_for_it)
 	const struct dtss_task_spec another = { sizeof another, .name = "parent" };
 	dtss_task_id waiters[3];
 
+	parent.detach = 1;
 	submit_children(1);
 	children[1] = children[0];
 	for (size_t i = 0; i < 3; i++) {
@@ -460,6 +461,7 @@ START_TEST(the_first_id_of_a_waiting_job_stays_its_address)
 	const dtss_task_id first_try = parent.task;
 
 	set_retention();
+	parent.detach = 1;
 	submit_children(1);
 	act(DTSS_REQUEST_CANCEL, parent.task);
 	end(1);
