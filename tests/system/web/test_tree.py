@@ -57,7 +57,9 @@ def test_the_log_goes_on_after_each_suspension(page, new_cluster):
         cluster.dtss("send", run.id, "go")
         run = Run(cluster.scheduler)
         assert run.wait(f"#receive/go#{number}", message_name="go") == "message"
-    page.find(f"{OUTPUT} .log", "run 1\nrun 2\nrun 3")
+    write_log(run, "stderr", "last\n")
+    page.find(OUTPUT, "last")
+    assert page.text(f"{OUTPUT} .log").split() == "run 1 run 2 run 3 last".split()
 
 
 def test_a_reader_is_told_why_there_is_no_log(page, new_cluster):
@@ -69,6 +71,6 @@ def test_a_reader_is_told_why_there_is_no_log(page, new_cluster):
     page.allow(r"/tail\?.* status of 403")
     page.sign_in(cluster, cluster.token("viewer", "reader"))
     page.open(cluster, f"#/tasks/{run.id}")
-    page.find(OUTPUT, "You may not read this output")
+    page.find(OUTPUT, "Permission denied")
     page.find(".why h2", "KeyError")
     assert "private" not in page.text("main")

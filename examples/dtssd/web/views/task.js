@@ -109,8 +109,12 @@ async function loadOrigin(page, task) {
 }
 
 /** @param {Page} page @param {Task} task */
-function loadDependencies(page, { after = [] }) {
-  return after.length > 0 ? page.get("/tasks", { ids: after.slice(0, RELATED_SHOWN).join() }) : { tasks: [] };
+async function loadRelated(page, { id, after = [] }) {
+  const [dependencies, dependents] = await Promise.all([
+    after.length > 0 ? page.get("/tasks", { ids: after.slice(0, RELATED_SHOWN).join() }) : { tasks: [] },
+    page.get("/tasks", { depends_on: id, indices: "no", limit: RELATED_SHOWN }),
+  ]);
+  return { dependencies, dependents };
 }
 
 /** @param {Task} task */
@@ -123,7 +127,6 @@ function notices({ retried_by: id, warnings = [] }) {
 
 /** @param {Page} page */
 export default function taskPage(page) {
-  const [id] = page.params;
   const diagnose = diagnoser(page);
   const loadArtifacts = artifactsLoader(page);
   const estimate = estimator(page, () => view.redraw());
@@ -136,24 +139,23 @@ export default function taskPage(page) {
   let origin;
 
   const load = async () => {
-    let task = /** @type {Task} */ (await page.get(`/tasks/${id}`));
+    let task = /** @type {Task} */ (await page.get(`/tasks/${page.params[0]}`));
     origin = origin || (await loadOrigin(page, task));
     if (origin.inRun) task = await loadStale(page, task);
     latest = task;
     estimate.update(task);
     page.setTitle(`${taskName(task)} (${isLeftOut(task) ? "left out" : task.state})`);
     if (!output && lastAttempt(task)) output = outputCard(page, () => latest);
-    const [diagnosis, dependencies, dependents, produced, artifacts] = await Promise.all([
+    const [diagnosis, related, produced, artifacts] = await Promise.all([
       diagnose(task),
-      loadDependencies(page, task),
-      page.get("/tasks", { depends_on: id, indices: "no", limit: RELATED_SHOWN }),
+      loadRelated(page, task),
       products && products.final ? products : loadProducts(page, task),
       loadArtifacts(task),
     ]);
     products = produced;
     const children = await loadChildren(page, task, produced.history);
     if (!page.signal.aborted) setZone(origin.zone);
-    return { task, diagnosis, dependencies, dependents, children, artifacts, ...produced };
+    return { task, diagnosis, children, artifacts, ...related, ...produced };
   };
 
   const view = page.live({

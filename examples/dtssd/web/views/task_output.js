@@ -5,7 +5,8 @@ import { toast } from "../core/dialog.js";
 import { element, h } from "../core/dom.js";
 import { bytes } from "../core/format.js";
 import { icon } from "../core/icons.js";
-import { button, card, errorText, tabs } from "../core/widgets.js";
+import { capitalize } from "../core/states.js";
+import { button, card, errorText, notice, tabs } from "../core/widgets.js";
 import { Log, readTail } from "./task_log.js";
 import { isFunction, lastAttempt } from "./task_model.js";
 import { LogSearch } from "./task_search.js";
@@ -91,15 +92,13 @@ function content(task, shown, redraw) {
 }
 
 /**
- * Returns the card's element. Dispatch "shown" on it once it is in the document.
- * @param {import("../core/page.js").Page} page @param {() => Task} current A task with an attempt.
+ * Returns the function that loads the output. Once that has been denied, it resolves to the reason.
+ * @param {import("../core/page.js").Page} page @param {() => Task} current @param {LogSearch} search
  */
-export function outputCard(page, current) {
-  const root = element("div.stack");
+function outputLoader(page, current, search) {
   /** @type {Shown | null} */
   let shown = null;
   let { query } = page;
-  const search = new LogSearch(page.signal, () => view.redraw());
   let denial = "";
 
   const read = async () => {
@@ -135,15 +134,22 @@ export function outputCard(page, current) {
     };
     return shown;
   };
-  /** Resolves to null if the reader may not see the output. That does not change, so it is asked only once. */
-  const load = async () => {
-    if (denial) return null;
-    return read().catch((error) => {
+  return async () =>
+    denial ||
+    read().catch((error) => {
       if (!(error instanceof ApiError && error.status === 403)) throw error;
       denial = error.message;
-      return null;
+      return denial;
     });
-  };
+}
+
+/**
+ * Returns the card's element. Dispatch "shown" on it once it is in the document.
+ * @param {import("../core/page.js").Page} page @param {() => Task} current A task with an attempt.
+ */
+export function outputCard(page, current) {
+  const root = element("div.stack");
+  const search = new LogSearch(page.signal, () => view.redraw());
   /** @param {Shown} data */
   const render = (data) =>
     card(
@@ -156,13 +162,13 @@ export function outputCard(page, current) {
   /** @type {{redraw: () => void}} */
   const view = page.live({
     root,
-    load,
+    load: outputLoader(page, current, search),
     idleMs: POLL_MS,
     render: (data) =>
-      data ? render(data) : card("Output", null, h("p.muted", null, `You may not read this output (${denial}).`)),
+      typeof data === "string" ? card("Output", null, notice("warn", `${capitalize(data)}.`)) : render(data),
     // An element cannot scroll before it is in the document.
     after: (data) => {
-      if (!data) return;
+      if (typeof data === "string") return;
       const { log } = data;
       if (!log.node.isConnected) scrolled = null;
       if (scrolled === log || !log.node.isConnected) return;
