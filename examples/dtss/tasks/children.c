@@ -109,6 +109,21 @@ static int reach_descendant(void *ctx, json_t *task)
 	return 0;
 }
 
+/* Returns 1 if the task has a retry, and the scheduler would refuse to cancel it, as it does while that is unfinished. */
+static int is_superseded(const struct cli *cli, const json_t *task)
+{
+	struct call call = { .quiet = 1 };
+	char path[96];
+	int is_refused;
+
+	if (!json_object_get(task, "retried_by"))
+		return 0;
+	snprintf(path, sizeof path, "/tasks/%lld/cancel?dry_run=yes", (long long)task_number(task, "id"));
+	is_refused = call_ask(cli, &call, "POST", path, NULL) != 0 && call_reason(&call) == DTSS_REASON_TASK_FINISHED;
+	call_fini(&call);
+	return is_refused;
+}
+
 /* Returns 0, or -1 after printing an error. */
 static int reach_below(const struct cli *cli, struct reach *reach, const json_t *task)
 {
@@ -117,7 +132,9 @@ static int reach_below(const struct cli *cli, struct reach *reach, const json_t 
 
 	reach->has_any = 0;
 	(void)filter_set(&below, "state", "blocked,held,delayed,ready,leased,running");
-	return children_are_possible(task) ? pages_each(&below, PAGES_OLDEST, reach_descendant, reach) : 0;
+	if (!children_are_possible(task) || is_superseded(cli, task))
+		return 0;
+	return pages_each(&below, PAGES_OLDEST, reach_descendant, reach);
 }
 
 /* Returns 0, or -1 after printing an error. */

@@ -163,6 +163,25 @@ static void dry_run_counted(struct exchange *x, struct json_descendants counted)
 	ask_task(x, DTSS_REQUEST_GET, dry_run_answered);
 }
 
+/* The descendants of a job with an unfinished retry belong to that retry, so an earlier try cannot cancel them. */
+static void dry_run_count(struct exchange *x, const struct dtss_answer *answer)
+{
+	const struct json_shown shown = shown_task(x, answer->result == 0 ? answer->u.task : NULL, 0);
+	struct dtss_request retry = { .type = DTSS_REQUEST_GET, .u.task = shown.links.retried_by };
+	dtss_task_id named;
+
+	if (exchange_task(x, &named) != 0)
+		return;
+	if (!shown.task)
+		refuse_task(x, answer);
+	else if (retry.u.task.v != 0)
+		exchange_ask(x, &retry, dry_run_count);
+	else if (shown.task->id.v != named.v && !dtss_task_state_terminal(shown.task->state))
+		ask_task(x, DTSS_REQUEST_GET, ended_answered);
+	else
+		relatives_count_below_task(x, shown.task, dry_run_counted);
+}
+
 static void dry_run_found(struct exchange *x, const struct dtss_answer *answer)
 {
 	if (answer->result != 0)
@@ -170,7 +189,7 @@ static void dry_run_found(struct exchange *x, const struct dtss_answer *answer)
 	else if (!dtss_principal_may_task(x->principal, DTSS_RIGHT_CONTROL, answer->u.task))
 		reply_error(x, DTSS_E_DENIED, "permission denied: the caller may not cancel task %s", x->segment);
 	else
-		relatives_count_below_task(x, answer->u.task, dry_run_counted);
+		dry_run_count(x, answer);
 }
 
 /* An empty parameter reads as absent, which would turn a dry run into a cancellation. */

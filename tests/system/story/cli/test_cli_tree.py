@@ -59,6 +59,13 @@ def test_any_try_stands_for_its_job():
         same([line.split()[0] for line in s.dtss("graph", task).splitlines()], list(map(str, [third.id, *early, late])))
     same(s.call(f"/tasks/{third.id}/cancel?dry_run=yes", {})["descendants"], 2)
     same(s.call("/tasks/cancel?name=publish&dry_run=yes", {})["descendants"], 2)
+    for options in ("--dry-run",), ():  # The children belong to the unfinished retry.
+        has(s.dtss("cancel", *options, first.id, status=1), "failed")
+    third.post("complete")
+    s.wait_state(third.id, "succeeded")
+    has(s.dtss("cancel", "--dry-run", first.id), "2 unfinished descendants")
+    s.dtss("cancel", first.id)
+    s.wait_state(late, "cancelled")
 
 
 def test_a_submitter_sees_only_its_own_relatives():
