@@ -298,6 +298,8 @@ void described_send(struct described *d, struct http_reply *reply, const struct 
 		look_at(d, content_of(response, "application/json"), reply->json, where);
 	else if (strstr(reply->headers, "Content-Type: application/x-ndjson"))
 		look_at_lines(d, content_of(response, "application/x-ndjson"), reply->body, where);
+	else if (strstr(reply->headers, "Content-Type: text/event-stream"))
+		ck_assert_msg(content_of(response, "text/event-stream") != NULL, "%s: %s", where, reply->headers);
 	else if (reply->status == 204)
 		ck_assert_msg(json_object_get(response, "content") == NULL, "%s is described with a body", where);
 	else

@@ -7,6 +7,7 @@
 #include "dtssd/api/api_tail.h"
 #include "dtssd/api/pass.h"
 #include "dtssd/auth/caller.h"
+#include "dtssd/durable/durable.h"
 #include "dtssd/files/api_files.h"
 #include "dtssd/http/relay.h"
 #include "dtssd/relay/frame.h"
@@ -170,7 +171,7 @@ static int is_relayed(const struct route *r)
 {
 	return r->handle == api_task_log || r->handle == api_task_tail || r->handle == api_task_result ||
 	       r->handle == api_task_explain || r->handle == api_events || r->handle == api_series_get ||
-	       r->handle == api_files_gc || r->handle == api_task_input_use;
+	       r->handle == api_files_gc || r->handle == api_task_input_use || r->handle == api_task_values;
 }
 
 static const struct route *route_relayed(const char *path)

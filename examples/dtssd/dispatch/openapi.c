@@ -202,6 +202,7 @@ static json_t *parameters_of(const struct route *route)
 	return array;
 }
 
+#define EVENT_STREAM "text/event-stream"
 #define BYTES "application/octet-stream"
 
 /* The routes whose request or response body is not JSON. A response that is not listed and has no shape is text. */
@@ -226,6 +227,7 @@ static const struct raw_route {
 	{ api_task_files, NULL, BYTES, "There are no files" },
 	{ api_task_result, NULL, BYTES, NULL },
 	{ api_task_args, NULL, BYTES, NULL },
+	{ api_task_values, NULL, EVENT_STREAM, "The client has already received the event end" },
 	{ api_worker_steps, NULL, BYTES, NULL },
 	{ api_worker_input, NULL, BYTES, "The input has ended" },
 	{ api_worker_result, NULL, BYTES, "The dependency has no result" },
@@ -287,7 +289,7 @@ static json_t *answer_of(const struct route *route)
 		return json_pack("{s:{s:o}}", "application/json", "schema", many(route->gives));
 	if (route->handle == api_events)
 		return json_pack("{s:{s:o}, s:{s:{s:s}}}", "application/x-ndjson", "schema", reference(route->gives),
-				 "text/event-stream", "schema", "type", "string");
+				 EVENT_STREAM, "schema", "type", "string");
 	if (route->gives)
 		return json_pack("{s:{s:o}}", "application/json", "schema", reference(route->gives));
 	if (route->handle == api_openapi_get)

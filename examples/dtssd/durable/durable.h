@@ -4,7 +4,7 @@
 
 #include "dtssd/http/server.h"
 
-/* The routes that send messages to a job, and that show its steps, waits and unread messages. */
+/* The routes that send messages to a job, and that show its steps, waits, unread messages and emitted values. */
 
 /* send.c */
 void api_task_send(struct exchange *x);
@@ -20,5 +20,9 @@ extern const struct json_shape api_mailbox_query, api_mailbox;
 void api_task_steps(struct exchange *x);
 extern const struct json_shape api_steps_query, api_step_list;
 extern const struct json_words api_step_kinds;
+
+/* values.c */
+void api_task_values(struct exchange *x);
+extern const struct json_shape api_values_query;
 
 #endif

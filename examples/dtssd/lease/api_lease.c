@@ -13,19 +13,21 @@
 #define HANDLERS_MAX 200
 #define PROFILE_TAGS_MAX 248 /* tags, signatures and queues together */
 #define ERROR_LEN_MAX 1000000
+#define LAST_LOG_LEN_MAX 32768
 #define UNSTATED_RELEASE 9 /* compat 0.9: a worker that states no release follows the manual of 0.9. */
 
 /* The members of all bodies. */
 struct body {
-	const char *worker, *lease, *result_base64, *error, *unreplayed_step;
+	const char *worker, *lease, *result_base64, *error, *unreplayed_step, *log;
 	const char **handlers, **queues, **tags, **started, **returned;
 	struct body *complete;
 	size_t handler_count, queue_count, tag_count, complete_count, started_count, returned_count;
 	uint32_t max, slots, prefetch, retry, extended_leases, report_retry, release, steps;
-	uint64_t wait_ms, retry_after_ms, delay_ms, duration_ms;
+	uint64_t wait_ms, retry_after_ms, delay_ms, duration_ms, log_offset;
 	struct dtss_progress progress;
 	struct dtss_worker_process process;
 	struct job_bytes result; /* Its data is NULL if there is none. */
+	struct last_log last_log;
 };
 
 /* ---- bodies ---- */
@@ -42,6 +44,17 @@ struct body {
 #define PROCESS_PID PROCESS("pid", pid, .kind = &kind_number, .max = INT64_MAX, .about = "The worker's process ID")
 #define PROCESS_START PROCESS("started_at", started_ns, .kind = &kind_time, .about = "When the worker started")
 
+/* Every outcome has these two members. */
+#define LAST_LOG                                                                                                       \
+	{                                                                                                              \
+		BODY(log), .kind = &kind_text, .about = "The last lines of the job's log, at most 32 KiB"              \
+	}
+#define LAST_LOG_OFFSET                                                                                                \
+	{                                                                                                              \
+		BODY(log_offset), .kind = &kind_number, .max = DTSS_LOG_STREAM_MAX,                                    \
+				  .about = "The offset in the latest response to a request with log text"              \
+	}
+
 static const struct json_field result_fields[] = {
 	{ BODY(lease), .kind = &kind_text, .flags = JSON_REQUIRED },
 	{ .name = "result",
@@ -52,9 +65,11 @@ static const struct json_field result_fields[] = {
 	{ BODY(duration_ms), .kind = &kind_number, .max = DTSS_DURATION_MS_MAX,
 	  .about = "How long the handler has run" },
 	{ BODY(unreplayed_step), .kind = &kind_text, .about = "A recorded step that the handler has not reached" },
+	LAST_LOG,
+	LAST_LOG_OFFSET,
 };
 static const struct json_shape completion = { JSON_SHAPE("LeaseCompletion", result_fields, struct body) };
-const struct json_shape api_lease_result = { "LeaseResult", result_fields + 1, 4, sizeof(struct body), 0, NULL };
+const struct json_shape api_lease_result = { "LeaseResult", result_fields + 1, 6, sizeof(struct body), 0, NULL };
 
 static const struct json_field request_fields[] = {
 	{ BODY(worker), .kind = &kind_text, .min = 1, .about = "Name of this process; required unless max is 0" },
@@ -107,16 +122,20 @@ static const struct json_field failure_fields[] = {
 	{ BODY(retry), .kind = &kind_truth, .about = "False fails the job without further attempts (default: true)" },
 	{ BODY(retry_after_ms), .kind = &kind_number, .max = DTSS_DURATION_MS_MAX, .about = "Replaces the backoff" },
 	REPORT_RETRY,
+	LAST_LOG,
+	LAST_LOG_OFFSET,
 };
 const struct json_shape api_lease_failure = { JSON_SHAPE("LeaseFailure", failure_fields, struct body) };
 
 static const struct json_field delay_fields[] = {
 	{ BODY(delay_ms), .kind = &kind_number, .max = DTSS_DURATION_MS_MAX, .about = "Delay before the next attempt" },
 	REPORT_RETRY,
+	LAST_LOG,
+	LAST_LOG_OFFSET,
 };
 const struct json_shape api_lease_delay = { JSON_SHAPE("LeaseDelay", delay_fields, struct body) };
 
-static const struct json_field suspension_fields[] = { REPORT_RETRY };
+static const struct json_field suspension_fields[] = { REPORT_RETRY, LAST_LOG, LAST_LOG_OFFSET };
 const struct json_shape api_lease_suspension = { JSON_SHAPE("LeaseSuspension", suspension_fields, struct body) };
 
 /* ---- the routes ---- */
@@ -162,26 +181,62 @@ static void handle(struct exchange *x, int (*step)(struct exchange *x, struct pa
 	exchange_drop_body(x);
 }
 
-static void report_describe(struct report *report, const struct body *b)
+/* Copies a text member, which may be NULL, as whole lines. */
+static int lines_take(struct parsed *in, const char *text, struct job_bytes *ret_lines)
 {
+	const size_t len = text ? strlen(text) : 0;
+	char *lines;
+
+	if (len == 0)
+		return 0;
+	if (!(lines = json_reader_alloc(&in->reader, len + 1, 1)))
+		return DTSS_E_NOMEM;
+	memcpy(lines, text, len + 1);
+	lines[len] = '\n';
+	*ret_lines = (struct job_bytes){ lines, len + (text[len - 1] != '\n') };
+	return 0;
+}
+
+/* Sets body->last_log. The body was read from the object. */
+static int last_log_take(struct parsed *in, const json_t *object, struct body *body)
+{
+	struct last_log *last = &body->last_log;
+	int rc;
+
+	if (body->log && strlen(body->log) > LAST_LOG_LEN_MAX)
+		return refuse(in, "log", "at most 32 KiB; send more to POST /leases/{lease}/log");
+	if (body->error && strlen(body->error) > ERROR_LEN_MAX)
+		return refuse(in, "error", "at most 1,000,000 bytes");
+	last->offset = json_object_get(object, "log_offset") ? body->log_offset : LOG_OFFSET_UNSTATED;
+	rc = lines_take(in, body->log, &last->text);
+	return rc != 0 ? rc : lines_take(in, body->error, &last->error);
+}
+
+static void action_describe(struct action *a, const struct body *b)
+{
+	struct report *report = &a->report;
+
+	a->log = b->last_log;
 	report->duration_ms = b->duration_ms;
 	if (b->unreplayed_step)
 		(void)utf8_cut(report->unreplayed_step, sizeof report->unreplayed_step, b->unreplayed_step);
 }
 
-static int act(struct exchange *x, const struct body *b, uint32_t wanted, struct job_bytes output,
+static int act(struct exchange *x, struct parsed *in, uint32_t wanted, struct job_bytes output,
 	       const struct dtss_attempt_facts *facts)
 {
-	struct lease_call *c = lease_call_begin(x, 1, 0);
+	const struct body *b = &in->body;
+	const int rc = last_log_take(in, in->json, &in->body);
+	struct lease_call *c = rc == 0 ? lease_call_begin(x, 1, 0) : NULL;
 
 	if (c) {
 		c->actions->lease = strdup(x->segment);
 		c->actions->wanted = wanted;
 		c->actions->reports_retry = b->report_retry != 0;
-		report_describe(&c->actions->report, b);
+		action_describe(c->actions, b);
 		lease_action_begin(c->actions, output, facts, &b->process);
 	}
-	return 0;
+	return rc;
 }
 
 /* text is that of the object. */
@@ -203,8 +258,7 @@ static int complete_step(struct exchange *x, struct parsed *in)
 {
 	const int rc = result_take(in, in->json, json_span_of(x->body, x->body_len), &in->body);
 
-	return rc != 0 ? rc :
-			 act(x, &in->body, DTSS_REASON_SUCCEEDED, in->body.result, &(struct dtss_attempt_facts){ 0 });
+	return rc != 0 ? rc : act(x, in, DTSS_REASON_SUCCEEDED, in->body.result, &(struct dtss_attempt_facts){ 0 });
 }
 
 static int extend_step(struct exchange *x, struct parsed *in)
@@ -220,20 +274,18 @@ static int extend_step(struct exchange *x, struct parsed *in)
 	if (json_is_object(json_object_get(in->json, "progress")))
 		output = (struct job_bytes){ text, (size_t)snprintf(text, sizeof text, "%" PRIu64 " %" PRIu64 " %s",
 								    p->done, p->total, p->message ? p->message : "") };
-	return act(x, &in->body, DTSS_REASON_RUNNING, output, NULL);
+	return act(x, in, DTSS_REASON_RUNNING, output, NULL);
 }
 
 static int fail_step(struct exchange *x, struct parsed *in)
 {
 	struct dtss_attempt_facts facts = { .exit_code = 1, .delay_ms = in->body.retry_after_ms };
 	const char *error = in->body.error ? in->body.error : "";
-	const size_t len = strlen(error);
-	char *lines = json_reader_alloc(&in->reader, 2, len + 1);
+	const size_t first_line_len = strcspn(error, "\r\n");
+	char *first_line = json_reader_alloc(&in->reader, first_line_len + 1, 1);
 
-	if (!lines)
+	if (!first_line)
 		return DTSS_E_NOMEM;
-	if (len > ERROR_LEN_MAX)
-		return refuse(in, "error", "at most 1,000,000 bytes");
 	if (json_is_integer(json_object_get(in->json, "retry_after_ms")))
 		facts.control = DTSS_CONTROL_RETRY;
 	if (json_is_false(json_object_get(in->json, "retry"))) {
@@ -241,11 +293,8 @@ static int fail_step(struct exchange *x, struct parsed *in)
 			return refuse(in, "retry_after_ms", "none, because retry is false");
 		facts.control = DTSS_CONTROL_FATAL;
 	}
-	(void)snprintf(lines, len + 1, "%s", error);
-	lines[len] = '\n';
-	facts.message = len ? memcpy(lines + len + 1, error, strcspn(error, "\r\n")) : NULL;
-	return act(x, &in->body, DTSS_REASON_EXIT,
-		   (struct job_bytes){ len ? lines : NULL, len + (len && error[len - 1] != '\n') }, &facts);
+	facts.message = *error ? memcpy(first_line, error, first_line_len) : NULL;
+	return act(x, in, DTSS_REASON_EXIT, (struct job_bytes){ 0 }, &facts);
 }
 
 /* The attempt's record stays, so that a repeated request finds it. */
@@ -255,14 +304,14 @@ static int release_step(struct exchange *x, struct parsed *in)
 						  .delay_ms = in->body.delay_ms,
 						  .keeps_record = 1 };
 
-	return act(x, &in->body, DTSS_REASON_RELEASED, (struct job_bytes){ 0 }, &facts);
+	return act(x, in, DTSS_REASON_RELEASED, (struct job_bytes){ 0 }, &facts);
 }
 
 static int suspend_step(struct exchange *x, struct parsed *in)
 {
 	const struct dtss_attempt_facts facts = { .control = DTSS_CONTROL_SUSPEND };
 
-	return act(x, &in->body, DTSS_REASON_RELEASED, (struct job_bytes){ 0 }, &facts);
+	return act(x, in, DTSS_REASON_RELEASED, (struct job_bytes){ 0 }, &facts);
 }
 
 /* Adds the names to handlers, and the signatures to the heartbeat's tags. */
@@ -348,10 +397,13 @@ static int completions_take(struct exchange *x, struct parsed *in)
 	if (in->body.complete_count > 0)
 		text = job_inside(text, '[');
 	for (size_t i = 0; rc == 0 && i < in->body.complete_count; i++) {
+		json_t *object = json_array_get(json_object_get(in->json, "complete"), i);
+
 		(void)json_path_push(&in->reader, "complete", -1);
 		(void)json_path_push(&in->reader, "", (long)i);
-		rc = result_take(in, json_array_get(json_object_get(in->json, "complete"), i), job_next_item(&text),
-				 &in->body.complete[i]);
+		rc = result_take(in, object, job_next_item(&text), &in->body.complete[i]);
+		if (rc == 0)
+			rc = last_log_take(in, object, &in->body.complete[i]);
 		json_path_pop(&in->reader, 0);
 	}
 	return rc;
@@ -407,7 +459,7 @@ static void take_reports(struct exchange *x, struct lease_call *c, const struct 
 		a->is_return = is_return;
 		a->lease = strdup(item->lease);
 		a->wanted = a->is_return ? DTSS_REASON_RELEASED : DTSS_REASON_SUCCEEDED;
-		report_describe(&a->report, item);
+		action_describe(a, item);
 		lease_action_begin(a, item->result, &(struct dtss_attempt_facts){ 0 }, NULL);
 	}
 	lease_call_advance(x, 0);

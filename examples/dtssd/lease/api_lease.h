@@ -21,4 +21,8 @@ void api_lease_steps_append(struct exchange *x);
 void api_lease_wait_check(struct exchange *x);
 extern const struct json_shape api_lease_steps_query, api_lease_steps, api_lease_wait;
 
+/* api_lease_log.c */
+void api_lease_log_append(struct exchange *x);
+extern const struct json_shape api_lease_log, api_lease_log_stored;
+
 #endif

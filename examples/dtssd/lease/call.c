@@ -94,6 +94,41 @@ void lease_refuse(struct exchange *x, dtss_task_id task, int code, uint32_t reas
 	cell_send_elsewhere(x, MHD_HTTP_SERVICE_UNAVAILABLE, &p);
 }
 
+static uint32_t lease_end_reason(const struct server *s, dtss_task_id id, uint64_t fence)
+{
+	struct dtss_sched *sched = dtss_node_sched(s->node);
+	struct dtss_task_view task;
+
+	if (!sched || dtss_sched_task_get(sched, id, &task) != 0)
+		return DTSS_REASON_LOST;
+	for (size_t i = 0; i < task.attempt_count; i++) {
+		const uint32_t cause = task.attempts[i].outcome.cause;
+
+		if (task.attempts[i].fence == fence && (cause == DTSS_CAUSE_CANCEL || cause == DTSS_CAUSE_TIMEOUT))
+			return cause;
+	}
+	return DTSS_REASON_LOST;
+}
+
+void lease_refuse_ended(struct exchange *x, dtss_task_id task, uint64_t fence)
+{
+	lease_refuse(x, task, DTSS_E_FENCED, lease_end_reason(x->server, task, fence));
+}
+
+int lease_find_live(struct exchange *x, dtss_task_id *ret_task, uint64_t *ret_fence, struct holding *ret_holding)
+{
+	int rc = DTSS_E_NOT_LEADER;
+
+	x->delegated = 1; /* The right to act as the attempt's worker is checked here. */
+	if (!leases_identity(x->server))
+		reply_error(x, rc, "the scheduler is not ready; try again later");
+	else if ((rc = lease_parse(x, x->segment, ret_task, ret_fence)) != 0)
+		lease_refuse(x, *ret_task, rc, DTSS_REASON_LOST);
+	else if (!proxy_find(x, *ret_task, *ret_fence, ret_holding) || !ret_holding->is_live)
+		lease_refuse_ended(x, *ret_task, *ret_fence);
+	return x->status ? -1 : 0;
+}
+
 /* Responds to a call that has only this action. */
 static void action_reply(struct exchange *x, const struct action *a)
 {
@@ -170,8 +205,10 @@ static void call_free(void *state)
 	call_withdraw(c);
 	call_end_grants(c, &grant_undelivered);
 	delivery_fini(&c->delivery);
-	for (size_t i = 0; i < c->count; i++)
+	for (size_t i = 0; i < c->count; i++) {
 		free(c->actions[i].lease);
+		text_fini(&c->actions[i].error);
+	}
 	free(c);
 }
 
@@ -287,12 +324,62 @@ static void action_reported(struct report *report, int result)
 		action_end(a, result, reason_of(report->outcome.cause, report->outcome.exit_code));
 }
 
+static struct dtss_request append_of(const struct action *a, uint32_t stream, uint64_t offset, struct job_bytes bytes)
+{
+	const struct dtss_log_chunk chunk = {
+		.fence = a->report.fence, .stream = stream, .offset = offset, .data = bytes.data, .len = bytes.len
+	};
+
+	return (struct dtss_request){ .size = sizeof(struct dtss_request),
+				      .type = DTSS_REQUEST_LOG_APPEND,
+				      .u.log_append = { a->report.task, chunk } };
+}
+
+/* The report waits until nothing is left to write. It is sent even if the log or the error is refused. */
+static void action_continue_log(struct action *a)
+{
+	struct dtss_request append =
+		append_of(a, DTSS_LOG_STDERR, a->error_offset, (struct job_bytes){ a->error.bytes, a->error.len });
+
+	a->report.awaits_log = a->error.len > 0 && exchange_put(a->ask.exchange, &a->log_ask, &append) == 0;
+	text_fini(&a->error);
+	a->error = (struct text){ 0 };
+	proxy_touch(a->report.proxy);
+}
+
+/*
+ * One append of a first attempt reaches the store before the outcome does, so neither waits for the other. Otherwise the node may
+ * need several steps to find the end of the log, and the attempt must stay live for them.
+ */
+static void action_write_log(struct action *a, const struct lease_output *output)
+{
+	struct exchange *x = a->ask.exchange;
+	const struct last_log *log = &a->log;
+	const uint64_t offset = log->offset == LOG_OFFSET_UNSTATED ? output->log_end : log->offset;
+	const int has_error_after_log = log->error.len > 0 && offset + log->text.len > 0;
+	struct dtss_request append = log->text.len > 0 ? append_of(a, DTSS_LOG_STDERR, offset, log->text) :
+							 append_of(a, DTSS_LOG_STDERR, offset, log->error);
+
+	if (a->report.attempt == 1 && !has_error_after_log) {
+		(void)dtss_node_request(x->server->node, x->server->now, &append);
+		return;
+	}
+	if (log->text.len > 0 && log->error.len > 0)
+		text_add(&a->error, log->error.data, log->error.len);
+	a->error_offset = offset + log->text.len;
+	a->report.awaits_log = exchange_put(x, &a->log_ask, &append) == 0;
+}
+
 static void action_answered(struct exchange *x, const struct dtss_answer *answer)
 {
-	struct action *a = &((struct lease_call *)x->state)->actions[x->answer_index];
+	struct lease_call *c = x->state;
+	const int is_about_log = x->answer_index >= c->count;
+	struct action *a = &c->actions[is_about_log ? x->answer_index - c->count : x->answer_index];
 
 	if (answer->type == DTSS_REQUEST_LOG_READ) {
-		delivery_take_steps(&((struct lease_call *)x->state)->delivery, answer);
+		delivery_take_steps(&c->delivery, answer);
+	} else if (is_about_log) {
+		action_continue_log(a);
 	} else if (answer->type == DTSS_REQUEST_GET && answer->result == 0) {
 		action_judge(a, answer->u.task);
 	} else if (answer->type == DTSS_REQUEST_GET) {
@@ -307,21 +394,6 @@ static void action_answered(struct exchange *x, const struct dtss_answer *answer
 		reply_refusal(x, answer, NULL);
 		call_withdraw(x->state);
 	}
-}
-
-static uint32_t output_stream(const struct action *a, const struct dtss_attempt_facts *facts)
-{
-	if (a->wanted == DTSS_REASON_SUCCEEDED)
-		return DTSS_LOG_RESULT;
-	return facts ? DTSS_LOG_STDERR : DTSS_LOG_PROGRESS;
-}
-
-static struct dtss_request append_of(const struct action *a, uint32_t stream, const char *data, size_t len)
-{
-	return (struct dtss_request){ .size = sizeof(struct dtss_request),
-				      .type = DTSS_REQUEST_LOG_APPEND,
-				      .u.log_append = { a->report.task,
-							{ a->report.fence, stream, 0, 0, data, len } } };
 }
 
 /* The release of an expired lease shows that the job has not killed its worker, so the engine stops counting the loss. */
@@ -339,7 +411,7 @@ void lease_action_begin(struct action *a, struct job_bytes output, const struct 
 	struct exchange *x = a->ask.exchange;
 	const int rc = a->lease ? lease_parse(x, a->lease, &a->report.task, &a->report.fence) : DTSS_E_NOMEM;
 	const int succeeds = a->wanted == DTSS_REASON_SUCCEEDED, releases = a->wanted == DTSS_REASON_RELEASED;
-	struct dtss_request append = append_of(a, output_stream(a, facts), output.data, output.len);
+	struct dtss_request append = append_of(a, succeeds ? DTSS_LOG_RESULT : DTSS_LOG_PROGRESS, 0, output);
 	struct dtss_attempt_facts all;
 	struct holding h;
 
@@ -357,9 +429,9 @@ void lease_action_begin(struct action *a, struct job_bytes output, const struct 
 	proxy_heard(h.proxy);
 	a->stop = h.stop;
 	a->report.attempt = h.attempt;
-	if (output.data && !succeeds) /* A failure to store it must not delay the outcome. */
-		(void)dtss_node_request(x->server->node, x->server->now, &append);
 	if (!facts) {
+		if (output.data)
+			(void)dtss_node_request(x->server->node, x->server->now, &append);
 		a->is_extended = 1;
 		proxy_extend(h.proxy, a->report.fence);
 		proxy_describe(h.proxy, process);
@@ -371,6 +443,10 @@ void lease_action_begin(struct action *a, struct job_bytes output, const struct 
 		proxy_return(h.proxy, &a->report);
 		return;
 	}
+	if (h.is_live)
+		a->report.values_refusal = proxy_output(h.proxy, a->report.fence)->values_refusal;
+	if (h.is_live && a->log.text.len + a->log.error.len > 0)
+		action_write_log(a, proxy_output(h.proxy, a->report.fence));
 	all = releases && !h.is_live ? survived : *facts;
 	if (releases && h.is_live && proxy_has_unsettled_steps(h.proxy, a->report.fence))
 		all = unsettled;
@@ -395,8 +471,10 @@ struct lease_call *lease_call_begin(struct exchange *x, size_t count, uint64_t w
 	c->demand = (struct demand){ .x = x, .done = lease_call_advance, .blockers = count };
 	c->demand.until_ns = x->server->now.mono_ns + wait_ms * NS_PER_MS;
 	c->delivery = (struct delivery){ .x = x, .done = page_reply, .next = &c->demand.grants };
-	for (; c->count < count; c->count++)
+	for (; c->count < count; c->count++) {
 		c->actions[c->count].ask = (struct ask){ x, c->count };
+		c->actions[c->count].log_ask = (struct ask){ x, count + c->count };
+	}
 	x->delegated = 1; /* The right to act as the attempt's worker is checked here. */
 	x->answered = action_answered;
 	exchange_wait(x, wait_ms + POLL_ANSWER_MS, call_due);

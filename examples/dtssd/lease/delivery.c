@@ -95,7 +95,7 @@ static int value_close(struct value *v, const struct exchange *x)
 struct lease_view {
 	char lease[LEASE_TEXT_CAP];
 	dtss_task_id id;
-	uint32_t attempt, prefetched;
+	uint32_t attempt, prefetched, resumed;
 	const char *handler, *queue, *traceparent, *token, *index;
 	struct value args;
 	const struct text *steps; /* NULL: the lease does not include them. */
@@ -162,6 +162,8 @@ static const struct json_field lease_fields[] = {
 	{ VIEW(traceparent), .kind = &kind_text },
 	{ VIEW(token), .kind = &kind_text, .about = "Acts for the task's owner until the lease ends" },
 	{ VIEW(prefetched), .kind = &kind_truth, .about = "The job waits for a slot; report its start, or return it" },
+	{ VIEW(resumed), .kind = &kind_truth,
+	  .about = "The job was suspended; drop its log and values during the replay" },
 	{ .name = "steps",
 	  .kind = &kind_objects,
 	  .write = steps_write,
@@ -393,6 +395,7 @@ static void lease_write(struct delivery *d, const struct grant *g)
 	lease_format(d->x, g->task, g->fence, view.lease);
 	view.fence = g->fence;
 	view.prefetched = g->is_prefetched;
+	view.resumed = g->is_resumed != 0;
 	view.expires_in_ms = leases_period_ms(d->x->server);
 	view.dependencies = d->inputs;
 	view.dependency_count = spec->after_count;

@@ -77,7 +77,7 @@ static void heartbeat_list(struct proxy *p, struct dtss_message_heartbeat *m)
 		struct dtss_report *sent = &all->reports[m->report_count];
 		struct dtss_typed_outcome outcome = r->outcome;
 
-		if (r->number)
+		if (r->number || r->awaits_log)
 			continue;
 		r->number = m->heartbeat.number;
 		if ((r->is_provisional = r->is_storing))
@@ -160,7 +160,7 @@ int proxy_has_news(struct proxy *p, struct load load)
 
 	p->due_ns = (proxy_is_silent(p) ? now_ns : p->beat_ns) + p->all->heartbeat_ns;
 	for (const struct report *r = p->reports; r; r = r->next)
-		has_news |= !r->number;
+		has_news |= !r->number && !r->awaits_log;
 	for (const struct demand *d = p->demands; d; d = d->next) {
 		has_news |= !d->is_offered;
 		p->due_ns = earlier(p->due_ns, d->until_ns);

@@ -271,6 +271,11 @@ int proxy_open_journal(struct proxy *p, uint64_t fence, struct journal **ret_jou
 	return 0;
 }
 
+struct lease_output *proxy_output(const struct proxy *p, uint64_t fence)
+{
+	return &lease_find(p, fence)->output;
+}
+
 int proxy_has_unsettled_steps(const struct proxy *p, uint64_t fence)
 {
 	return journal_is_unsettled(lease_find(p, fence)->journal);

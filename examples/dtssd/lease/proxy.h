@@ -30,7 +30,7 @@ struct grant {
 	dtss_task_id task;
 	uint64_t fence;
 	uint32_t attempt, is_prefetched;
-	int has_no_steps;
+	int has_no_steps, is_resumed;
 	struct dtss_task_spec *spec;
 	char token[];
 };
@@ -58,15 +58,17 @@ struct demand {
 	uint64_t closed_seq; /* It takes only the assignments up to this event; 0: it is open. */
 };
 
-/* The end of an attempt on its way to the engine. Its owner sets the first seven members. */
+/* The end of an attempt on its way to the engine. Its owner sets the first nine members. */
 struct report {
 	void (*done)(struct report *report, int result); /* 0: it is durable. DTSS_E_FENCED, or a temporary error. */
 	dtss_task_id task;
 	uint64_t fence;
 	uint32_t attempt;
 	int is_storing;       /* Its result is being written; call proxy_touch() after clearing this. */
+	int awaits_log;       /* It is not sent before its log is written; likewise. */
 	uint64_t duration_ms; /* as the client has measured it, or 0 */
 	char unreplayed_step[DTSS_OUTCOME_ARGUMENT_LEN_MAX + 1]; /* for the warning of a success, or "" */
+	uint32_t values_refusal;                                 /* likewise; see struct lease_output */
 	struct dtss_typed_outcome outcome;
 	char message[DTSS_DETAIL_LEN_MAX + 1], packed[DTSS_DETAIL_LEN_MAX + 1];
 	struct report *next;
@@ -74,6 +76,12 @@ struct report {
 	uint64_t number;     /* of the heartbeat that carried it; 0: none did */
 	int is_late;         /* Its lease had expired. */
 	int is_provisional, is_answered, result;
+};
+
+/* What a lease has written since this leader has known it. */
+struct lease_output {
+	uint64_t log_end;        /* the offset after the text that POST /leases/{lease}/log has stored */
+	uint32_t values_refusal; /* the reason why emitted values were refused for good, or 0 */
 };
 
 struct holding {
@@ -113,6 +121,8 @@ void proxy_start(struct proxy *proxy, uint64_t fence);
  * worker has stated an older release. DTSS_E_FENCED: the attempt's outcome is on its way. DTSS_E_NOMEM.
  */
 int proxy_open_journal(struct proxy *proxy, uint64_t fence, struct journal **ret_journal);
+/* Returns the output of this live attempt. The pointer is valid until the next step of the proxies. */
+struct lease_output *proxy_output(const struct proxy *proxy, uint64_t fence);
 /* Returns 1 if an append to the steps of this live attempt has not been acknowledged. */
 int proxy_has_unsettled_steps(const struct proxy *proxy, uint64_t fence);
 /* Returns how long from now the engine is sure to wait for that worker's attempt under a durable extended lease, or 0. */

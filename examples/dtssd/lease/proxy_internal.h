@@ -23,6 +23,7 @@ struct lease {
 	int is_renewed, is_ending;
 	int has_no_steps;        /* The assignment has said so. */
 	struct journal *journal; /* NULL until the client uses steps */
+	struct lease_output output;
 };
 
 struct proxy {

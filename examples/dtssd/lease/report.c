@@ -32,6 +32,9 @@ void proxy_report(struct proxy *p, struct report *r, const struct dtss_attempt_f
 	if (r->unreplayed_step[0])
 		r->outcome.warnings[r->outcome.warning_count++] =
 			(struct dtss_outcome_warning){ DTSS_WARNING_UNREPLAYED_STEPS, r->unreplayed_step };
+	if (r->values_refusal)
+		r->outcome.warnings[r->outcome.warning_count++] =
+			(struct dtss_outcome_warning){ DTSS_WARNING_LOST_VALUES, dtss_reason_code(r->values_refusal) };
 	if (r->outcome.message)
 		r->outcome.message = utf8_cut(r->message, sizeof r->message, r->outcome.message);
 	report_send(p, r);

@@ -45,30 +45,13 @@ static void call_finish(struct steps_call *c, struct text *t)
 		journal_leave(&c->turn);
 }
 
-/* Returns why the attempt is no longer live, as far as the engine still knows it. */
-static uint32_t end_reason(const struct steps_call *c)
-{
-	struct dtss_sched *sched = dtss_node_sched(c->turn.x->server->node);
-	struct dtss_task_view task;
-
-	if (!sched || dtss_sched_task_get(sched, c->task, &task) != 0)
-		return DTSS_REASON_LOST;
-	for (size_t i = 0; i < task.attempt_count; i++) {
-		const uint32_t cause = task.attempts[i].outcome.cause;
-
-		if (task.attempts[i].fence == c->fence && (cause == DTSS_CAUSE_CANCEL || cause == DTSS_CAUSE_TIMEOUT))
-			return cause;
-	}
-	return DTSS_REASON_LOST;
-}
-
 static void call_refuse(struct steps_call *c, const struct dtss_answer *answer)
 {
 	struct exchange *x = c->turn.x;
 	const int code = answer->result;
 
 	if (!x->status && code == DTSS_E_FENCED)
-		lease_refuse(x, c->task, code, end_reason(c));
+		lease_refuse_ended(x, c->task, c->fence);
 	if (!x->status && code == DTSS_E_OFFSET)
 		reply_error(x, code, "the job's earlier steps were removed while it ran; release the lease");
 	if (!x->status)
@@ -417,19 +400,13 @@ struct steps_call *steps_call_begin(struct exchange *x, struct journal **ret_jou
 {
 	struct steps_call *c = exchange_state(x, sizeof *c, call_free);
 	struct holding h;
-	int rc = DTSS_E_NOT_LEADER;
+	int rc;
 
-	if (!c)
+	if (!c || lease_find_live(x, &c->task, &c->fence, &h) != 0)
 		return NULL;
 	c->turn.x = x;
-	x->delegated = 1; /* The right to act as the attempt's worker is checked here. */
-	if (!leases_identity(x->server))
-		reply_error(x, rc, "the scheduler is not ready; try again later");
-	else if ((rc = lease_parse(x, x->segment, &c->task, &c->fence)) != 0)
-		lease_refuse(x, c->task, rc, DTSS_REASON_LOST);
-	else if (!proxy_find(x, c->task, c->fence, &h) || !h.is_live)
-		call_fail(c, DTSS_E_FENCED);
-	else if ((rc = proxy_open_journal(h.proxy, c->fence, ret_journal)) == DTSS_E_UNSUPPORTED)
+	rc = proxy_open_journal(h.proxy, c->fence, ret_journal);
+	if (rc == DTSS_E_UNSUPPORTED)
 		reply_error(x, rc, "steps and waits need a worker that states \"release\": 10 in POST /leases");
 	else if (rc != 0)
 		call_fail(c, rc);

@@ -60,6 +60,7 @@ static void take_assignment(struct proxy *p, const struct dtss_message_assign *m
 	}
 	l->is_claimed = 1;
 	g->has_no_steps = l->has_no_steps = DTSS_ASSIGN_HISTORY(m) == DTSS_HISTORY_NONE;
+	g->is_resumed = DTSS_ASSIGN_HISTORY(m) == DTSS_HISTORY_RESUMED;
 	g->is_prefetched = l->return_ns != 0;
 	grant_place(p, g);
 }

@@ -259,7 +259,7 @@ def each_cell_applies_the_rights_of_the_caller():
     same(stream.submitted(1), [own])
     same(submitted(page(a, "cursor=0:0", token=token)), [own])
     same(submitted(follow(a, 0, "limit=3", token=token)), [own])
-    for route in "log", "tail", "result?wait_ms=1":
+    for route in "log", "tail", "values", "result?wait_ms=1":
         direct = b.request(f"/tasks/{other}/{route}", token=token)
         assert direct.status in (403, 404), direct
         same(a.request(f"/tasks/{other}/{route}", token=token)[::2], direct[::2])
@@ -306,6 +306,20 @@ def output_results_and_the_past_come_from_the_cell_of_the_task():
         same(*(sorted(item for item in each.headers.items() if item[0] != "Date") for each in (remote, direct)))
     same(subprocess.run([BUILD / "dtss", "--url", a.url, "run", "--queue", "far", "--", "cat"], input="typed",
                         capture_output=True, text=True, timeout=WAIT_S, check=True).stdout, "typed")
+
+
+@scenario
+def emitted_values_stream_from_the_cell_of_the_task():
+    a, b = two_cells()
+    task = a.call("/tasks", {"handler": "h", "queue": "far"})["id"]
+    (lease,) = b.call("/leases", {"worker": "w", "handlers": ["h"], "wait_ms": 30000})["leases"]
+    b.call(f"/leases/{lease['lease']}/log", {"values": [1], "offset": 0})
+    response = a.send(f"/tasks/{task}/values", headers={"Last-Event-ID": "1:2"}).getresponse()
+    same(response.headers["Content-Type"], "text/event-stream")
+    b.call(f"/leases/{lease['lease']}/log", {"values": [2], "offset": 2})
+    same(next(line for line in response if line.startswith(b"data")), b"data: 2\n")
+    b.call(f"/leases/{lease['lease']}/complete", {})
+    has(response.read().decode(), 'event: end\ndata: {"state":"succeeded"}')
 
 
 @scenario

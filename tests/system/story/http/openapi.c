@@ -93,6 +93,8 @@ static const struct step {
 	{ "GET", TASKS "/1/input", NULL, 200 },
 	{ "GET", TASKS "/1/tail?attempt=1&stream=stdout&bytes=3&after=1&before=4", NULL, 200 },
 	{ "GET", TASKS "/1/steps", NULL, 200 },
+	{ "GET", TASKS "/1/values?cursor=0:0", NULL, 200 },
+	{ "GET", TASKS "/1/values?cursor=end", NULL, 204 },
 	{ "POST", TASKS "/4/remove", "", 200 },
 	{ "GET", TASKS "/4", NULL, 404 },
 	{ "GET", TASKS "/99", NULL, 404 },
@@ -604,6 +606,7 @@ static void call_file_routes(struct described *d, struct http_reply *reply, cons
 
 #define LEASES "/api/v2/leases"
 #define PROCESS "\"host\":\"h\",\"pid\":1,\"started_at\":\"2026-01-31T08:00:00Z\","
+#define LAST_LOG "\"log\":\"a\",\"log_offset\":0,"
 #define JOB "{\"handler\":\"h\",\"queue\":\"l\""
 
 static void call_change_routes(struct described *d, struct http_reply *reply, const struct dtssd_run *run)
@@ -663,7 +666,9 @@ static void call_lease_steps(struct described *d, struct http_reply *reply, cons
 		{ "POST", "wait", "{\"step\":\"sent\",\"message_name\":\"sent\"}" },
 		{ "POST", "wait", "{\"step\":\"f\",\"timeout_ms\":1}" },
 		{ "GET", "steps?from=0", NULL },
-		{ "POST", "suspend", "{\"report_retry\":true}" },
+		{ "POST", "log", "{\"log\":\"a\",\"offset\":0}" },
+		{ "POST", "log", "{\"values\":[1],\"offset\":0}" },
+		{ "POST", "suspend", "{" LAST_LOG "\"report_retry\":true}" },
 	};
 	static char large[DTSS_LOG_CHUNK_MAX + 64];
 	char path[256];
@@ -744,10 +749,11 @@ static void call_lease_routes(struct described *d, struct http_reply *reply, con
 	static const char *const calls[][3] = {
 		{ ",\"args_base64\":\"/w==\"", "complete", "{\"result_base64\":\"/w==\",\"duration_ms\":1}" },
 		{ ",\"timeout_ms\":600000,\"env\":{\"A\":\"b\"}", "complete",
-		  "{\"result\":1,\"unreplayed_step\":\"s\"}" },
-		{ ",\"headers\":{\"traceparent\":\"t\"}", "release", "{\"delay_ms\":600000,\"report_retry\":true}" },
+		  "{" LAST_LOG "\"result\":1,\"unreplayed_step\":\"s\"}" },
+		{ ",\"headers\":{\"traceparent\":\"t\"}", "release",
+		  "{" LAST_LOG "\"delay_ms\":600000,\"report_retry\":true}" },
 		{ ",\"array\":\"0\"", "fail",
-		  "{\"error\":\"e\",\"retry\":true,\"retry_after_ms\":600000,\"report_retry\":true}" },
+		  "{" LAST_LOG "\"error\":\"e\",\"retry\":true,\"retry_after_ms\":600000,\"report_retry\":true}" },
 		{ "", "extend", "{" PROCESS "\"progress\":{\"done\":1,\"total\":2,\"message\":\"m\"}}" },
 	};
 	char text[256], after[32] = "";
@@ -760,7 +766,8 @@ static void call_lease_routes(struct described *d, struct http_reply *reply, con
 			d, reply, run, "POST", LEASES,
 			"{\"worker\":\"l\",\"handlers\":[\"h\"],\"queues\":[\"l\"],\"tags\":[],\"max\":1," PROCESS
 			"\"wait_ms\":9000,\"extended_leases\":true,\"release\":10,"
-			"\"complete\":[{\"lease\":\"a\",\"result\":1},{\"lease\":\"b\",\"result_base64\":\"\",\"unreplayed_step\":\"s\"}]}");
+			"\"complete\":[{" LAST_LOG
+			"\"lease\":\"a\",\"result\":1},{\"lease\":\"b\",\"result_base64\":\"\",\"unreplayed_step\":\"s\"}]}");
 		snprintf(text, sizeof text, LEASES "/%s/%s", http_text(reply, "leases.0.lease"), calls[i][1]);
 		if (strcmp(calls[i][1], "extend") == 0)
 			http_post(reply, run, TASKS "/cancel?queue=l", "");
