@@ -6,6 +6,7 @@ import type { Hooks, JobStart } from "./hooks.js";
 import { Fatal, type Job, JobFailed, type Progress, RetryAfter, Snooze, StepFailed, type StepOptions } from "./job.js";
 import { Stopped, Suspended } from "./job.js";
 import type { StepPage } from "./journal.js";
+import { type LastLog, Output } from "./output.js";
 import { type Dependency, checkInputs, decodeDependency, encodeResult, messageOf } from "./results.js";
 import { Run } from "./run.js";
 import { type Scope, currentScope, scopeOfJob, scopeWithin } from "./scope.js";
@@ -28,6 +29,8 @@ const SLOW_STOP_MS = 30_000;
 const FOREIGN_AWAIT_MS = 1_000;
 /** A timer of Node.js cannot wait longer. */
 const TIMER_MS_MAX = 2 ** 31 - 1;
+/** A proxy may reject a request with output every time, because of its content. */
+export const OUTPUT_PAGES_MAX = 5;
 const ERROR_BYTES_MAX = 65_536;
 /** The first line of an error is cut to this length, so that the advice after it fits into the outcome. */
 const ADVISED_CHARACTERS_MAX = 200;
@@ -49,6 +52,8 @@ export interface Lease extends Pick<Job, "id" | "attempt" | "fence" | "token" | 
   expires_in_ms: number;
   timeout_ms?: number;
   prefetched?: boolean;
+  /** The job's last run was suspended, so the output of the replay is stored already. */
+  resumed?: boolean;
   dependencies: Dependency[];
   /** The job's step records, if they are few. */
   steps?: StepPage["steps"];
@@ -58,6 +63,8 @@ export interface Lease extends Pick<Job, "id" | "attempt" | "fence" | "token" | 
 export interface Outcome {
   verb: "complete" | "fail" | "release" | "suspend";
   body: object;
+  /** Further members of the body, without which the outcome counts too. */
+  lastLog?: LastLog;
 }
 
 /** The services of the worker. */
@@ -65,6 +72,9 @@ export interface Host {
   readonly hooks: Hooks;
   /** The members of a request that describe the worker's process. */
   readonly description: object;
+  readonly storesLogs: boolean;
+  /** The worker's bearer token, which no log may contain. */
+  readonly token?: string;
   /** The test mode replaces the scheduler and the delays. */
   readonly test?: { transport: Scope["transport"]; graceMs: number };
   /** Without a body, the method is GET. */
@@ -99,18 +109,20 @@ function mayBeAwaitedLater<T>(promise: Promise<T>): Promise<T> {
 }
 
 /** These properties are not enumerable, so that a job can be logged or copied as data. */
-function addMethods(job: Job, scope: Scope): void {
+function addMethods(job: Job, scope: Scope, { log, emit }: Pick<Job, "log" | "emit">): void {
   Object.defineProperties(job, {
     [scopeOfJob]: { value: scope },
+    log: { value: log },
+    emit: { value: emit },
     step: { value: (name: string, body: () => unknown, options?: StepOptions) => step(scopeWithin(scope), name, body, options) },
     sleep: { value: (...args: Parameters<Job["sleep"]>) => mayBeAwaitedLater(sleep(scopeWithin(scope), ...args)) },
     receive: { value: (...args: Parameters<Job["receive"]>) => mayBeAwaitedLater(receive(scopeWithin(scope), ...args)) },
   });
 }
 
-function failure(error: unknown, advice = ""): Outcome {
+function failure(error: unknown, description: string, advice = ""): Outcome {
   const advise = (line: string) => (advice ? `${line.slice(0, ADVISED_CHARACTERS_MAX)}; ${advice}` : line);
-  const text = Buffer.from(inspect(error).replace(/.*/, advise).replaceAll("\0", "\\0")).toString("utf8", 0, ERROR_BYTES_MAX);
+  const text = Buffer.from(description.replace(/.*/, advise).replaceAll("\0", "\\0")).toString("utf8", 0, ERROR_BYTES_MAX);
   const cause = decisiveError(error);
   const next = cause instanceof RetryAfter ? { retry_after_ms: wholeMs(cause.ms) } : { retry: !(cause instanceof Fatal) };
   return { verb: "fail", body: { error: text, ...next } };
@@ -132,6 +144,8 @@ export class Attempt {
   private readonly args: unknown;
   private readonly scope: Scope;
   private steps?: Run;
+  /** It is created at its first use, so a job without output does not pay for it. */
+  private output?: Output;
   private stopReason?: Stopped["reason"];
   /** A handler that has never read its signal cannot have returned early. */
   private hasReadSignal = false;
@@ -172,7 +186,10 @@ export class Attempt {
       transport: host.test?.transport,
     });
     this.job = { id, attempt, fence, queue, traceparent, dependencies, get signal() { return readSignal(); } } as Job;
-    addMethods(this.job, scope);
+    addMethods(this.job, scope, {
+      log: (...args) => void (host.storesLogs && this.openOutput()?.log(args)),
+      emit: (value = null) => this.openOutput()?.emit(value),
+    });
     if (token) Object.defineProperty(this.job, "token", { value: token }); // Logging a job must not reveal its token.
     this.expiresInMs = lease.expires_in_ms;
     this.timeoutAt = this.extendedAt + (lease.timeout_ms || Infinity);
@@ -188,7 +205,27 @@ export class Attempt {
     if (!outcome) this.noteFailure(this.controller.signal.reason);
     this.isSettled = true;
     this.noteTurn(performance.now());
-    return outcome;
+    const lastLog = this.output && (await this.output.close());
+    return outcome && lastLog ? { ...outcome, lastLog } : outcome;
+  }
+
+  /** Returns undefined once the outcome is decided, because the scheduler takes no output after it. */
+  private openOutput(): Output | undefined {
+    const { host, lease } = this;
+    if (this.isSettled) return undefined;
+    return (this.output ??= new Output({
+      append: (body) => host.post(`/leases/${lease.lease}/log`, body, { pagesMax: OUTPUT_PAGES_MAX }),
+      isMuted: () => Boolean(lease.resumed) && !this.steps?.hasAdvanced,
+      mask: (text) => this.mask(text),
+      reportLostValues: (error) => {
+        if (!isStop((error as DtssError).reason)) host.warn(`job ${lease.id}: emitted values were not stored`, error);
+      },
+    }));
+  }
+
+  private mask(text: string): string {
+    for (const token of [this.host.token, this.lease.token]) if (token) text = text.replaceAll(token, "***");
+    return text;
   }
 
   private async call(): Promise<Outcome> {
@@ -208,7 +245,7 @@ export class Attempt {
       if (error instanceof Suspended) return { verb: "suspend", body: {} };
       this.noteFailure(error);
       if (error instanceof Snooze) return { verb: "release", body: { delay_ms: wholeMs(error.ms) } };
-      return this.stopReason === "shutdown" ? { verb: "release", body: {} } : failure(error, advice);
+      return this.stopReason === "shutdown" ? { verb: "release", body: {} } : failure(error, this.mask(inspect(error)), advice);
     }
   }
 
@@ -250,7 +287,7 @@ export class Attempt {
   private interruption(): Outcome {
     const stopped: unknown = this.controller.signal.reason;
     this.noteFailure(stopped);
-    return isStop(this.stopReason) ? failure(stopped) : { verb: "release", body: {} };
+    return isStop(this.stopReason) ? failure(stopped, inspect(stopped)) : { verb: "release", body: {} };
   }
 
   /** A handler that returns unfinished work fails its job at once, because a retry would do the same. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 import { randomUUID } from "node:crypto";
-import { jobPath, send } from "./api.js";
+import type { Readable } from "node:stream";
+import { Api, jobPath, send } from "./api.js";
 import type { AnyHandler, Declaration } from "./attempt.js";
 import { Batcher, mayShare } from "./batch.js";
 import { once, results } from "./children.js";
@@ -10,6 +11,7 @@ import { checkLossless } from "./lossless.js";
 import { checkName, messageValue } from "./records.js";
 import { restored } from "./results.js";
 import { type Scope, type ScopedJob, scopeOfJob, scopeWithin } from "./scope.js";
+import { type LogOptions, type StreamEvent, type StreamOptions, logs, stream } from "./stream.js";
 import { type Submitter, inStep, submitterOf, withFix } from "./submitter.js";
 import { type Call, type Connection, DtssError, OUTAGE_MS, Transport, WAIT_MS } from "./transport.js";
 import { type Received, encode, parse, stringify, valueOf } from "./values.js";
@@ -24,6 +26,7 @@ export type { ListOptions } from "./jobs.js";
 export { Manager, type WorkerInfo } from "./manager.js";
 export type { LimitInfo, LimitSettings, QueueInfo, QueueSettings } from "./queues.js";
 export type { ScheduleInfo, When } from "./schedules.js";
+export type { LogOptions, StreamEvent, StreamOptions } from "./stream.js";
 export { TestScheduler } from "./testing.js";
 export { type Connection, DtssError } from "./transport.js";
 export type { Received } from "./values.js";
@@ -32,7 +35,7 @@ export type { WorkOptions } from "./worker.js";
 /** The private members of Client have symbols as keys, because a subclass may use any name for its own members. */
 const batcher = Symbol("batcher"), jobToken = Symbol("jobToken"), jobScope = Symbol("jobScope"), readInfo = Symbol("readInfo");
 const readResult = Symbol("readResult"), readResults = Symbol("readResults");
-const submitOnce = Symbol("submitOnce"), sendMessage = Symbol("sendMessage");
+const submitOnce = Symbol("submitOnce"), sendMessage = Symbol("sendMessage"), open = Symbol("open");
 
 /** How long `result` waits by default. */
 const RESULT_MS = 600_000;
@@ -71,7 +74,10 @@ export interface TaskOptions {
 }
 
 export interface SubmitOptions extends TaskOptions {
-  /** Let a handler submit although its job was cancelled or its attempt has timed out, as for a cleanup. */
+  /**
+   * Do not cancel the new job with the durable job that submits it. This also lets a handler submit although its job was cancelled
+   * or its attempt has timed out, as for a cleanup.
+   */
   detach?: boolean;
 }
 
@@ -118,6 +124,16 @@ export interface Mailbox {
    * the reason task_finished if the job has finished. During an outage, repeat the request like Client.submit.
    */
   send(name: string, value?: unknown, options?: SendOptions): Promise<number>;
+}
+
+export interface JobHandle extends Mailbox {
+  /**
+   * Yield the values of `job.emit`, first the stored ones and then each as it arrives, until the job has finished in any state.
+   * After an outage, it continues where it was. The type of the values is not checked.
+   */
+  stream<T = unknown>(options?: StreamOptions): AsyncGenerator<StreamEvent<T>, void, undefined>;
+  /** Return the stored output of the job's last attempt: its stdout, and then its stderr. */
+  logs(options?: LogOptions): Promise<string>;
 }
 
 /** Jobs maps each handler's name to its type, as in `interface Jobs { email(args: { to: string }): string }`. */
@@ -190,9 +206,19 @@ export class Client<Jobs = Record<string, (args: unknown) => unknown>> {
     });
   }
 
-  /** Return a job to send messages to, as in `dtss.job(id).send("review", value)`. This makes no request. */
-  job(recipient: Recipient): Mailbox {
-    return { send: (name, value, options) => this[sendMessage](recipient, name, value, options) };
+  /**
+   * Return a job to send messages to, as in `dtss.job(id).send("review", value)`. With an ID, you can also read its values and its
+   * log. This makes no request.
+   */
+  job(id: number): JobHandle;
+  job(recipient: Recipient): Mailbox;
+  job(recipient: Recipient): JobHandle {
+    const id = recipient as number; // jobPath rejects any other recipient.
+    return {
+      send: (name, value, options) => this[sendMessage](recipient, name, value, options),
+      stream: (options = {}) => stream((path, call) => this[open](path, call), id, options),
+      logs: (options = {}) => logs(new Api((path, call) => this[send](path, call)), id, options),
+    };
   }
 
   private async [sendMessage](to: Recipient, name: string, value: unknown, options: SendOptions = {}): Promise<number> {
@@ -228,7 +254,10 @@ export class Client<Jobs = Record<string, (args: unknown) => unknown>> {
     return JSON.parse(`${await this[send](jobPath(id), { signal, deadline: performance.now() + timeoutMs })}`) as JobInfo;
   }
 
-  /** Cancel a job, and abort its signal if it is running. Returns false if the job had already finished. */
+  /**
+   * Cancel a job, and abort its signal if it is running. Its attached descendants are cancelled too; see
+   * dtss_durable(7). Returns false if the job and its descendants had already finished.
+   */
   async cancel(id: JobId, wait?: Wait): Promise<boolean> {
     try {
       await this.store(`${jobPath(id)}/cancel`, {}, wait);
@@ -251,6 +280,10 @@ export class Client<Jobs = Record<string, (args: unknown) => unknown>> {
   private [send](path: string, call: Call): Promise<Buffer> {
     this[batcher].flush();
     return (scopeWithin(this[jobScope])?.transport ?? this.transport).call(path, { ...call, token: this[jobToken] });
+  }
+
+  private [open](path: string, call: Call): Promise<Readable> {
+    return (scopeWithin(this[jobScope])?.transport ?? this.transport).open(path, { ...call, token: this[jobToken] });
   }
 
   /**

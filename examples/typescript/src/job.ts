@@ -15,7 +15,7 @@ export class RetryAfter extends Error {
   }
 }
 
-/** Throw this to run the job again after a delay of up to a year. It uses no retry, but one of the job's 1,000 attempts. */
+/** Throw this to run the job again after a delay of up to a year. It uses no retry. */
 export class Snooze extends Error {
   override name = "Snooze";
   constructor(readonly ms: number) {
@@ -93,6 +93,13 @@ export interface Job {
   readonly signal: AbortSignal;
   /** Set this to report progress, as often as you like. A change is sent within about half a second. */
   progress?: Progress;
+  /** Add a line to the job's log, formatted as by console.log. It prints nothing, never waits and never throws. */
+  log(...args: unknown[]): void;
+  /**
+   * Add a JSON value of at most 64 KiB to the job's stream; see JobHandle.stream. It does not wait. Throws if JSON would lose data
+   * of the value, if the attempt's values exceed 16 MiB, or if the scheduler has refused earlier ones.
+   */
+  emit(value: unknown): void;
   /**
    * Call the function and record its value, of at most 2 MiB. A later run of the job gets that value without a call. A name may
    * repeat, as in a loop. In a durable job, or with `retries`, the function's final error is thrown as a StepFailed.

@@ -59,6 +59,8 @@ const never = () => new Promise<never>(() => {});
 export class Run {
   readonly journal: Journal;
   readonly counter = new Counter();
+  /** A step or a request without a record has begun, a wait without one has ended, or the run has failed. */
+  hasAdvanced = false;
   private suspend?: (reason: Suspended) => void;
   /** The positions of the recorded outcomes that the handler has not asked for yet. */
   private readonly unreplayed = new Map<string, number>();
@@ -128,6 +130,7 @@ export class Run {
 
   /** Call this before an effect. It stores the errors that the handler has caught, and throws if the handler must stop. */
   async prepare(): Promise<void> {
+    this.hasAdvanced = true;
     if (this.journal.hasHeldRecords) await this.journal.append([]);
     this.throwIfStopped();
   }
@@ -175,6 +178,7 @@ export class Run {
       this.waits.push({ request, isDue: true, asked: 0, turn, resolve, reject });
       this.turns!.schedule();
     });
+    this.hasAdvanced = true;
     return record.verdict === "jobs_ended" ? record : this.deliver(record);
   }
 
@@ -192,6 +196,7 @@ export class Run {
   /** Make this error the outcome of the run, unless there is one already. Returns the outcome. */
   abort(error: Error): Error {
     this.failure ??= error;
+    this.hasAdvanced = true;
     for (const { reject } of this.waits.splice(0)) reject(this.failure);
     return this.failure;
   }

@@ -14,7 +14,7 @@ export interface Scope {
   /** Return true if no later run of the job will execute the calling code again as a part of its handler. */
   readonly isOver: () => boolean;
   /** In the test mode, this takes the requests of every client. */
-  readonly transport?: Pick<Transport, "call">;
+  readonly transport?: Pick<Transport, "call" | "open">;
   /** Inside a step: the start of the names of its nested steps, and their counter. */
   readonly step?: { prefix: string; counter: Counter };
 }

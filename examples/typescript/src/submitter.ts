@@ -7,15 +7,15 @@ import { DtssError } from "./transport.js";
 export interface Submitter {
   "dtss-lease"?: string;
   "dtss-detach"?: "1";
+  "dtss-durable"?: "1";
   "dtss-step"?: string;
 }
 
 /** Return the headers of a submission that code in this scope makes. */
 export function submitterOf(detach: boolean | undefined, scope?: Scope): Submitter {
-  const lease = scope?.lease;
   if (detach !== undefined && typeof detach !== "boolean") throw new TypeError("options.detach: expected true or false");
-  if (lease === undefined) return {};
-  return detach ? { "dtss-lease": lease, "dtss-detach": "1" } : { "dtss-lease": lease };
+  if (!scope) return {};
+  return { "dtss-lease": scope.lease, ...(scope.isDurable && { "dtss-durable": "1" }), ...(detach && { "dtss-detach": "1" }) };
 }
 
 /** Return the headers of a request that the scheduler executes once, whichever run of the job repeats it. */

@@ -1,10 +1,14 @@
 // SPDX-License-Identifier: MIT
 // The test mode: runs handlers in this process, with real replay, a clock that the test moves, and no scheduler.
+import { Readable } from "node:stream";
+import { Api } from "./api.js";
 import { type AnyHandler, Attempt, type Declaration, type Host, type Outcome } from "./attempt.js";
-import type { ArgsOf, HandlersWithOptions, JobId, Mailbox, Recipient, ResultOf, TaskOptions } from "./index.js";
+import type { ArgsOf, HandlersWithOptions, JobHandle, JobId, Mailbox, Recipient, ResultOf, TaskOptions } from "./index.js";
 import { JobFailed } from "./job.js";
 import { type StepRecord, type Verdict, type WaitRequest, type WaitResponse, messageValue, valueIn } from "./records.js";
 import { restored } from "./results.js";
+import { logs, stream } from "./stream.js";
+import type { Submitter } from "./submitter.js";
 import { type Call, DtssError } from "./transport.js";
 import { type Received, decode, encode, parse, stringify } from "./values.js";
 import { checked } from "./worker.js";
@@ -37,8 +41,16 @@ interface Moment {
 interface TestJob {
   id: number;
   task: Task;
-  state: "ready" | "running" | "delayed" | "succeeded" | "failed";
+  state: "ready" | "running" | "delayed" | "succeeded" | "failed" | "cancelled";
+  /** The job that has submitted this one, if this one is attached to it. */
+  parent?: TestJob;
+  /** The job or an ancestor was cancelled. It may still run, or may have finished before. */
+  isCancelled?: boolean;
   runs: number;
+  attempt?: Attempt;
+  isSuspended?: boolean;
+  log: string;
+  values: unknown[];
   records: Map<string, StepRecord>;
   messages: (Message & { sent: Moment })[];
   messageKeys: Set<string>;
@@ -52,9 +64,16 @@ interface TestJob {
   running?: Promise<void>;
 }
 
-const isFinished = (job: TestJob) => job.state === "succeeded" || job.state === "failed";
+const isFinished = (job: TestJob) => ["succeeded", "failed", "cancelled"].includes(job.state);
 const byTime = (a: Moment, b: Moment) => a.ms - b.ms || a.event - b.event;
+const isWithin = (job: TestJob | undefined, root: TestJob): boolean => job === root || (!!job && isWithin(job.parent, root));
 const unsupported = (what: string) => new TypeError(`TestScheduler does not support ${what}; test that with a real scheduler`);
+
+function throwUnlessSucceeded(job: TestJob): void {
+  const isDirect = !job.parent?.isCancelled;
+  if (job.state === "failed") throw new JobFailed(job.id, job.state, "exit", job.error ?? "");
+  if (job.state === "cancelled") throw new JobFailed(job.id, job.state, isDirect ? "cancel" : "parent_cancelled", "cancelled");
+}
 
 /**
  * Runs jobs without a scheduler. While a handler runs, every Client submits to it, sends to it and reads results from it. Each
@@ -80,8 +99,10 @@ export class TestScheduler<Jobs = Record<string, (args: unknown) => unknown>> {
     return id;
   }
 
-  /** Return a job to send messages to, like Client.job. */
-  job(to: Recipient): Mailbox {
+  /** Like Client.job. When its `stream` has no more values, that moves the clock, or throws, like `result`. */
+  job(id: number): JobHandle;
+  job(to: Recipient): Mailbox;
+  job(to: Recipient): JobHandle {
     const address = typeof to === "object" && "key" in to ? { task_key: to.key, queue: to.queue } : {};
     const send: Mailbox["send"] = async (name, value, { key } = {}) => {
       const message = { ...address, name, key, ...messageValue(value) };
@@ -89,7 +110,20 @@ export class TestScheduler<Jobs = Record<string, (args: unknown) => unknown>> {
       await this.settle();
       return id;
     };
-    return { send };
+    const open = (path: string) => this.serveValues(path, (job, skips) => this.skipFor(job, skips));
+    const api = new Api((path, call) => this.serveClient(path, call));
+    return {
+      send,
+      stream: (options = {}) => stream(open, to as number, options),
+      logs: (options = {}) => logs(api, to as number, options),
+    };
+  }
+
+  /** Cancel a job and its attached descendants, like Client.cancel. */
+  async cancel(id: JobId): Promise<boolean> {
+    const hasCancelled = this.cancelTree(this.find(id));
+    await this.settle();
+    return hasCancelled;
   }
 
   /** Move the clock of sleeps, timeouts and snoozes forward, stopping at each deadline. Date.now() does not change. */
@@ -102,12 +136,8 @@ export class TestScheduler<Jobs = Record<string, (args: unknown) => unknown>> {
   /** Move the clock until the job has finished, and return its result. Throws JobFailed, or an Error if it waits for ever. */
   async result<Result>(id: JobId<Result>): Promise<Result> {
     const job = this.find(id);
-    for (let skips = 0; !isFinished(job); skips++) {
-      if (this.nextDeadline() === Infinity || skips === SKIPS_MAX)
-        throw new Error(`job ${id} does not finish: it waits at ${[...job.pending.keys()].join(", ")}`);
-      await this.skip();
-    }
-    if (job.state === "failed") throw new JobFailed(id, job.state, "exit", job.error ?? "");
+    for (let skips = 0; !isFinished(job); skips++) await this.skipFor(job, skips);
+    throwUnlessSucceeded(job);
     return restored(id, job.result) as Result;
   }
 
@@ -128,14 +158,38 @@ export class TestScheduler<Jobs = Record<string, (args: unknown) => unknown>> {
     return key ? this.jobs.find(({ task }) => task.key === key && (task.queue ?? "default") === queue) : undefined;
   }
 
-  private add(task: Task): number {
+  private add(task: Task, parent?: TestJob): number {
     const known = this.withKey(task.key, task.queue), id = this.jobs.length + 1;
     if (!this.handlers.has(task.handler)) throw new TypeError(`TestScheduler has no handler "${task.handler}"`);
     if (task.after) throw unsupported("the option after");
     if (known && !(task.unique && isFinished(known))) return known.id;
     const mailbox = { messages: [], messageKeys: new Set<string>(), deadlines: new Map(), pending: new Map() };
-    this.jobs.push({ id, task, state: "ready", runs: 0, records: new Map(), snoozedUntil: Infinity, ...mailbox });
+    const streams = { records: new Map(), log: "", values: [] };
+    this.jobs.push({ id, task, parent, state: "ready", runs: 0, snoozedUntil: Infinity, ...streams, ...mailbox });
     return id;
+  }
+
+  /** Return the job to which a handler's submission is attached, if any. Throws if that handler may no longer submit. */
+  private parentOf(submitter: Submitter = {}): TestJob | undefined {
+    const job = this.find(Number(submitter["dtss-lease"]));
+    if (submitter["dtss-detach"]) return undefined;
+    if (job.isCancelled) throw new DtssError(`task ${job.id} was cancelled`, "FENCED", "submitter_cancelled", 409);
+    return submitter["dtss-durable"] || job.parent ? job : undefined;
+  }
+
+  /** Returns false if the job and all its descendants have finished. A running job ends when its handler does. */
+  private cancelTree(root: TestJob): boolean {
+    const tree = this.jobs.filter((job) => isWithin(job, root)), unfinished = tree.filter((job) => !isFinished(job));
+    for (const job of tree) job.isCancelled = true;
+    for (const job of unfinished) {
+      if (job.state === "running") {
+        job.attempt?.stop("cancel");
+      } else {
+        job.state = "cancelled";
+        job.ended = this.moment();
+      }
+    }
+    return unfinished.length > 0;
   }
 
   private deliver(id: number | undefined, message: Message): number {
@@ -157,6 +211,13 @@ export class TestScheduler<Jobs = Record<string, (args: unknown) => unknown>> {
   private async skip(): Promise<void> {
     this.now = this.nextDeadline();
     await this.settle();
+  }
+
+  /** Move the clock for a caller that waits for this job, and has moved it so many times already. */
+  private async skipFor(job: TestJob, skips: number): Promise<void> {
+    if (this.nextDeadline() === Infinity || skips === SKIPS_MAX)
+      throw new Error(`job ${job.id} does not finish: it waits at ${[...job.pending.keys()].join(", ")}`);
+    await this.skip();
   }
 
   private moment(afterMs = 0): Moment {
@@ -192,11 +253,13 @@ export class TestScheduler<Jobs = Record<string, (args: unknown) => unknown>> {
   private async run(job: TestJob): Promise<void> {
     const { id, task: { handler, args, args_base64, queue = "default" } } = job, attempt = ++job.runs;
     const copied = structuredClone({ args: args ?? null, steps: [...job.records.values()] });
-    const lease = { lease: `${id}`, id, attempt, fence: attempt, handler, queue, args_base64, ...copied };
+    const lease = { lease: `${id}`, id, attempt, fence: attempt, handler, queue, args_base64, resumed: job.isSuspended, ...copied };
+    const open = (path: string) => this.serveValues(path, (other) => this.block(other, "stream()"));
     const host: Host = {
       hooks: {},
       description: {},
-      test: { graceMs: GRACE_MS, transport: { call: (path, call) => this.serveClient(path, call) } },
+      storesLogs: true,
+      test: { graceMs: GRACE_MS, transport: { call: (path, call) => this.serveClient(path, call), open } },
       post: async <T>(path: string, body?: object | string) => parse<T>(stringify(this.serveLease(job, path, body))),
       warn: (message) => void this.warnings.push(message),
       trackHook: () => undefined,
@@ -204,14 +267,16 @@ export class TestScheduler<Jobs = Record<string, (args: unknown) => unknown>> {
     job.state = "running";
     job.snoozedUntil = Infinity;
     job.pending.clear();
-    const outcome = await new Attempt({ ...lease, expires_in_ms: 0, dependencies: [] }, this.handlers.get(handler)!, host).run();
-    this.end(job, outcome!);
+    job.attempt = new Attempt({ ...lease, expires_in_ms: 0, dependencies: [] }, this.handlers.get(handler)!, host);
+    this.end(job, (await job.attempt.run())!);
   }
 
-  private end(job: TestJob, { verb, body }: Outcome): void {
+  private end(job: TestJob, { verb, body, lastLog }: Outcome): void {
     const report = parse<{ result?: unknown; result_base64?: string; error?: string; delay_ms?: number }>(stringify(body));
     const states = { complete: "succeeded", fail: "failed", release: "delayed", suspend: "delayed" } as const;
-    job.state = states[verb];
+    job.state = job.isCancelled ? "cancelled" : states[verb];
+    job.isSuspended = verb === "suspend";
+    job.log += (lastLog?.log ?? "") + (report.error ? `${report.error}\n` : "");
     job.ended = this.moment();
     job.result = decode(report.result, report.result_base64);
     job.error = report.error?.split("\n")[0];
@@ -221,9 +286,16 @@ export class TestScheduler<Jobs = Record<string, (args: unknown) => unknown>> {
 
   private serveLease(job: TestJob, path: string, body?: object | string): object {
     if (path.endsWith("/wait")) return this.wait(job, body as WaitRequest);
+    if (path.endsWith("/log")) return this.append(job, parse(body as string));
     for (const record of parse<{ steps: StepRecord[] }>(body as string).steps)
       if (!job.records.has(record.name)) job.records.set(record.name, record);
     return {};
+  }
+
+  private append(job: TestJob, { log = "", values = [] }: { log?: string; values?: unknown[] }): { offset: number } {
+    job.log += log;
+    for (const value of values) job.values.push(value);
+    return { offset: 0 }; // No request is ever repeated here.
   }
 
   private wait(job: TestJob, request: WaitRequest): WaitResponse {
@@ -242,22 +314,40 @@ export class TestScheduler<Jobs = Record<string, (args: unknown) => unknown>> {
   }
 
   private async serveClient(path: string, call: Call): Promise<Buffer> {
-    const [, digits, action] = /^\/tasks\/(\d+)\/(result|messages)/.exec(path) ?? [], id = digits ? Number(digits) : undefined;
+    const [, digits, action] = /^\/tasks\/(\d+)\/(result|messages|cancel|log)/.exec(path) ?? [], id = digits ? Number(digits) : undefined;
     const body = call.body && parse<unknown>(stringify(call.body as object));
     const json = (reply: object) => Buffer.from(stringify(reply));
-    if (path === "/tasks" && Array.isArray(body)) return json({ tasks: body.map((task: Task) => ({ id: this.add(task) })) });
-    if (path === "/tasks") return json({ id: this.add(body as Task) });
+    const add = (task: Task) => ({ id: this.add(task, this.parentOf(call.headers)) });
+    if (path === "/tasks") return json(Array.isArray(body) ? { tasks: body.map(add) } : add(body as Task));
     if (path === "/messages" || action === "messages") return json({ task: this.deliver(id, body as Message) });
     if (action === "result") return this.resultBytes(this.find(id));
-    throw unsupported(`the request ${path}`);
+    if (action === "log") return Buffer.from(path.endsWith("=stderr") ? this.find(id).log : "");
+    if (action !== "cancel") throw unsupported(`the request ${path}`);
+    if (!this.cancelTree(this.find(id))) throw new DtssError(`task ${id} has finished`, "STATE", "task_finished", 409);
+    return json({});
+  }
+
+  /** Return the events after the path's cursor, whose offset counts values. `advance` is called until there is one. */
+  private async serveValues(path: string, advance: (job: TestJob, calls: number) => Promise<void>): Promise<Readable> {
+    const [, id, offset] = /^\/tasks\/(\d+)\/values\?cursor=\d+%3A(\d+)$/.exec(path) ?? [], from = Number(offset);
+    if (!id) throw new DtssError("cursor: expected the ID of an event, such as 1:0", "INVALID", "INVALID", 400);
+    const job = this.find(Number(id));
+    for (let calls = 0; job.values.length <= from && !isFinished(job); calls++) await advance(job, calls);
+    const event = (value: unknown, i: number) => `id: 1:${from + i + 1}\nevent: value\ndata: ${stringify([value]).slice(1, -1)}\n\n`;
+    const events = job.values.slice(from).map(event).join("") + (isFinished(job) ? "event: end\n\n" : "");
+    return Readable.from([events], { objectMode: false });
   }
 
   /** A handler that is not durable blocks until the job has finished, so the job must run meanwhile. */
-  private async resultBytes(job: TestJob): Promise<Buffer> {
+  private async block(job: TestJob, call: string): Promise<void> {
     if (this.isDue(job)) job.running = this.run(job);
     await job.running;
-    if (!isFinished(job)) throw unsupported("a blocking result() for a job that waits");
-    if (job.state === "failed") throw new JobFailed(job.id, job.state, "exit", job.error ?? "");
+    if (!isFinished(job)) throw unsupported(`a blocking ${call} for a job that waits`);
+  }
+
+  private async resultBytes(job: TestJob): Promise<Buffer> {
+    await this.block(job, "result()");
+    throwUnlessSucceeded(job);
     if (job.result === undefined || Buffer.isBuffer(job.result)) return job.result ?? Buffer.alloc(0);
     return Buffer.from(stringify(job.result as object));
   }

@@ -3,6 +3,7 @@
 import { readFileSync } from "node:fs";
 import * as http from "node:http";
 import * as https from "node:https";
+import type { Readable } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { TLSSocket } from "node:tls";
 import { urlToHttpOptions } from "node:url";
@@ -26,6 +27,8 @@ const LAST_RESPONSE_MS = 2_000;
 /** The last second of a request's time limit passes in steps; see setLimit. */
 const LAST_STEPS = 10;
 const STEP_MS = 100;
+/** A stream has a keep-alive comment every 10 s, so it has broken after this long without data. */
+const STREAM_SILENCE_MS = 30_000;
 const PAUSE_MS_MAX = 1_000;
 const RETRIED_STATUSES = [307, 429, 502, 503, 504];
 /** With these statuses, the body, the URL or the headers are too long, and would be so again. */
@@ -73,6 +76,8 @@ export interface Call {
   pagesMax?: number;
   /** Throw if the first response has the status 429, because the parts of the request may fit. */
   isDivisible?: boolean;
+  /** Transport.open sets this. */
+  isStream?: boolean;
   /** Called after each failed try, which may have taken effect. */
   onFailure?: (error: DtssError) => void;
   /** Called before a repetition, once every address has failed. */
@@ -130,6 +135,7 @@ function closeIdleConnections(agent: http.Agent): void {
 
 interface Reply {
   data?: Buffer;
+  stream?: Readable;
   error?: DtssError;
   leader?: string;
 }
@@ -137,7 +143,7 @@ interface Reply {
 export class Transport {
   private readonly addresses: string[];
   private readonly targets: (http.RequestOptions & { prefix: string; agent: http.Agent; unpooled: http.Agent })[];
-  private readonly token?: string;
+  readonly token?: string;
   private current = 0;
   /** Until a scheduler has responded, a proxy's error page more likely means a wrong address than an outage. */
   private hasReachedScheduler = false;
@@ -157,18 +163,27 @@ export class Transport {
 
   /** Return the body of a successful response. Throws the scheduler's refusal, or the reason of the signal. */
   async call(path: string, call: Call): Promise<Buffer> {
+    return (await this.repeat(path, call)).data ?? Buffer.alloc(0);
+  }
+
+  /** Like call, but return a response of server-sent events as soon as it begins. The caller must read it or destroy it. */
+  async open(path: string, call: Call): Promise<Readable> {
+    return (await this.repeat(path, { ...call, isStream: true })).stream!;
+  }
+
+  private async repeat(path: string, call: Call): Promise<Reply> {
     const body = typeof call.body === "object" ? stringify(call.body) : call.body, count = this.addresses.length;
     for (let failures = 1, untrusted = 0, pages = 0; ; failures++) {
       call.signal?.throwIfAborted();
       const index = this.current;
       const responseMs = Math.min(RESPONSE_MS, (failures === 1 && call.firstResponseMs) || Infinity);
-      const { data, error, leader } = await this.send(index, API_PATH + path, body, call, responseMs);
+      const reply = await this.send(index, API_PATH + path, body, call, responseMs), { error, leader } = reply;
       if (error && OVERSIZED_STATUSES.includes(error.status)) {
         call.onFailure?.(error);
         throw error;
       }
       this.hasReachedScheduler ||= error?.code !== "UNAVAILABLE";
-      if (!error) return data ?? Buffer.alloc(0);
+      if (!error) return reply;
       call.signal?.throwIfAborted();
       call.onFailure?.(error);
       if (UNKNOWN_REASONS.includes(error.reason)) throw await this.explain(error, index, call);
@@ -234,10 +249,12 @@ export class Transport {
       request.on("error", fail).end(body);
       request.on("response", (response) => {
         const chunks: Buffer[] = [], status = response.statusCode ?? 0, leader = response.headers["dtss-leader"]?.toString();
+        if (call.isStream && response.headers["content-type"]?.startsWith("text/event-stream"))
+          return resolve({ stream: response.setTimeout(STREAM_SILENCE_MS, () => response.destroy()) });
         response.on("data", (chunk: Buffer) => (creditBytes += chunk.length));
         response.on("data", (chunk: Buffer) => chunks.push(chunk)).on("error", fail).on("end", () => {
-          const data = Buffer.concat(chunks);
-          resolve(status < 300 && !isWebPage(response, data) ? { data } : { error: errorOf(address, status, data), leader });
+          const data = Buffer.concat(chunks), isSuccess = status < 300 && !call.isStream && !isWebPage(response, data);
+          resolve(isSuccess ? { data } : { error: errorOf(address, status, data), leader });
         });
       });
     }).finally(() => {

@@ -6,6 +6,7 @@ import { hostname } from "node:os";
 import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
 import { types } from "node:util";
 import { type AnyHandler, Attempt, type Declaration, type Host, type Lease, type Outcome, isStop } from "./attempt.js";
+import { OUTPUT_PAGES_MAX } from "./attempt.js";
 import { checkFields } from "./fields.js";
 import type { Hooks } from "./hooks.js";
 import { RELEASE, tooOld } from "./release.js";
@@ -46,6 +47,8 @@ export interface WorkOptions extends Hooks {
   tags?: string[];
   /** The worker's name, which gets a random suffix (default: the host name). With a worker token, use the token's name. */
   name?: string;
+  /** If this is false, `job.log` does nothing (default: true). Errors and emitted values are still stored. */
+  logs?: boolean;
   /** Abort this to shut down. */
   signal?: AbortSignal;
   /** How long running jobs may continue at a shutdown, up to a day (default: 25,000). */
@@ -94,6 +97,8 @@ export function checked(signature: string, declared: AnyHandler | Declaration): 
 
 export class Worker implements Host {
   readonly hooks: Hooks;
+  readonly storesLogs: boolean;
+  readonly token?: string;
   private readonly handlers = new Map<string, Declaration>();
   private readonly identity: object;
   readonly description = { host: hostname() || "localhost", pid: process.pid, started_at: new Date().toISOString() };
@@ -133,18 +138,21 @@ export class Worker implements Host {
   private refusal?: Error;
 
   constructor(private transport: Transport, handlers: Record<string, AnyHandler | Declaration>, private options: WorkOptions) {
-    const { concurrency = 1, prefetch = 0, graceMs = 0, name = hostname(), queues, tags } = options;
+    const { concurrency = 1, prefetch = 0, graceMs = 0, name = hostname(), queues, tags, logs = true } = options;
     if (!Number.isInteger(concurrency) || concurrency < 1 || concurrency > 1000)
       throw new RangeError(`concurrency: expected an integer, 1..1000, not ${concurrency}`);
     if (!Number.isInteger(prefetch) || prefetch < 0 || prefetch > LEASES_MAX)
       throw new RangeError(`prefetch: expected an integer, 0..1000, not ${prefetch}`);
     if (!(graceMs >= 0 && graceMs <= 86_400_000)) throw new RangeError(`graceMs: expected 0..86400000, not ${graceMs}`);
+    if (typeof logs !== "boolean") throw new TypeError("logs: expected true or false");
     if (queues?.length === 0) throw new TypeError("queues: expected at least one queue; omit it to serve all");
     const signatures = Object.keys(handlers).filter((signature) => handlers[signature] !== undefined);
     for (const signature of signatures) this.handlers.set(signature.split("(")[0], checked(signature, handlers[signature]));
     this.identity = { worker: `${name}~${randomBytes(4).toString("hex")}`, handlers: signatures, queues, tags };
     this.free = concurrency;
     this.hooks = options;
+    this.storesLogs = logs;
+    this.token = transport.token;
     setMaxListeners(0, this.reporting.signal);
   }
 
@@ -369,7 +377,7 @@ export class Worker implements Host {
     if (this.reserve.size > this.completions.length) this.gathering ??= setTimeout(() => this.schedule(), GATHER_MS);
     else this.schedule();
     if (outcome?.verb === "complete") {
-      const body = { lease: lease.lease, ...outcome.body };
+      const body = { lease: lease.lease, ...outcome.body, ...outcome.lastLog };
       const isRecorded = await new Promise((settle) => this.completions.push({ body, durationMs, settle }));
       if (!isRecorded) await this.report(lease, outcome, attempt);
     }
@@ -377,15 +385,20 @@ export class Worker implements Host {
     attempt.finish(durationMs);
   }
 
-  /** An outcome that the scheduler or JSON cannot take fails the job, because a retry would produce it again. */
-  private async report(lease: Lease, { verb, body }: Outcome, attempt?: Attempt): Promise<void> {
-    const send = async (action: string, content: object) => {
+  /**
+   * An outcome that the scheduler or JSON cannot take fails the job, because a retry would produce it again. The log must not
+   * cause that, so a rejected outcome is first sent again without it.
+   */
+  private async report(lease: Lease, { verb, body, lastLog }: Outcome, attempt?: Attempt): Promise<void> {
+    const send = async (action: string, content: object, pagesMax = OUTCOME_PAGES_MAX) => {
       const path = `/leases/${lease.lease}/${action}`;
       const extras = this.hooks.onFailure && action !== "complete" ? { report_retry: true } : {};
-      const reply = await this.post<{ will_retry?: boolean }>(path, { ...content, ...extras }, { pagesMax: OUTCOME_PAGES_MAX });
+      const reply = await this.post<{ will_retry?: boolean }>(path, { ...content, ...extras }, { pagesMax });
       attempt?.noteRetry(reply.will_retry);
     };
-    await send(verb, body).catch((error: Error) => {
+    const sendBare = () => send(verb, body);
+    const sent = lastLog ? send(verb, { ...body, ...lastLog }, OUTPUT_PAGES_MAX).catch(sendBare) : sendBare();
+    await sent.catch((error: Error) => {
       if (error instanceof DtssError && error.status !== 400 && error.status !== 413) throw error;
       attempt?.noteFailure(error);
       return send("fail", { error: `cannot report the outcome: ${error.message}`, retry: false });
