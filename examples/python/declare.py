@@ -9,6 +9,7 @@ STRUCTS = """dtss_pair dtss_resource dtss_rate dtss_after dtss_retry_rule dtss_r
     dtss_attempt_facts dtss_queue_policy dtss_queue_settings dtss_queue_health dtss_queue_view
     dtss_limit_settings dtss_limit_view dtss_limit_query dtss_worker_view dtss_worker_process
     dtss_step_record dtss_wait dtss_send dtss_send_result dtss_submitter hub_share hub_schedule_entry
+    dtss_values_read dtss_values_page
     dtss_warning hub_warnings hub_config hub_work hub_task hub_entry hub_text hub_attempt hub_reply""".split()
 NUMBERS = {"int": "c_int", "unsigned": "c_uint", "size_t": "c_size_t", "dtss_task_id": "c_uint64", "char": "c_char"}
 MAPS = {"ERRORS": "DTSS_ERROR_MAP", "STATES": "DTSS_TASK_STATE_MAP", "CAUSES": "DTSS_CAUSE_MAP",
@@ -22,6 +23,7 @@ LIMITS = """DTSS_TAG_LEN_MAX DTSS_DETAIL_LEN_MAX DTSS_RESULT_LEN_MAX DTSS_STEP_V
     DTSS_LIST_MAX DTSS_LOST_MAX_DEFAULT DTSS_JOB_STEPS_BYTES_MAX DTSS_WORKER_QUEUES_MAX
     DTSS_MESSAGE_NAME_LEN_MAX DTSS_MESSAGE_VALUE_LEN_MAX DTSS_MAILBOX_BYTES_MAX DTSS_MAILBOX_KEYS_MAX
     DTSS_WAITS_MAX DTSS_WAIT_MS_MAX DTSS_SUSPENSIONS_WARN DTSS_CONTROL_SUSPEND DTSS_HISTORY_CONTINUED
+    DTSS_HISTORY_COPY DTSS_HISTORY_RESUMED DTSS_LOG_VALUES DTSS_LOG_STREAM_MAX DTSS_EMIT_LEN_MAX
     DTSS_PROGRESS_MAX DTSS_PROGRESS_MESSAGE_LEN_MAX DTSS_SNOOZES_MAX
     DTSS_CONTROL_FATAL DTSS_CONTROL_RETRY DTSS_CONTROL_SNOOZE DTSS_ORDER_NEWEST DTSS_LOG_STDOUT DTSS_LOG_STDERR
     DTSS_SHARE_PAUSED DTSS_SHARE_CONCURRENCY DTSS_SHARE_RATE DTSS_SHARE_MAX_WAITING DTSS_SHARE_WEIGHT DTSS_SHARE_SHARED

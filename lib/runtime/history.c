@@ -2,7 +2,7 @@
 #include <stdio.h>
 #include "runtime/impl.h"
 
-/* The attempts of a task, and what each of them wrote to stderr. */
+/* The attempts of a task. */
 
 struct attempt_history {
 	struct hub_attempt *attempts;
@@ -56,16 +56,4 @@ int hub_attempts(struct hub *h, uint64_t task, struct hub_attempt *ret_attempts,
 
 	ask.request.u.task.v = task;
 	return hub_ask(h, &ask, DTSS_REQUEST_GET);
-}
-
-int hub_stderr(struct hub *h, uint64_t task, uint32_t attempt, uint64_t offset, struct hub_text *ret_text)
-{
-	struct hub_ask ask = { .keep = hub_keep_log, .out = ret_text };
-
-	ask.request.u.log_read.task.v = task;
-	ask.request.u.log_read.attempt = attempt;
-	ask.request.u.log_read.chunk.stream = DTSS_LOG_STDERR;
-	ask.request.u.log_read.chunk.offset = offset;
-	ask.request.u.log_read.chunk.len = sizeof ret_text->text;
-	return hub_ask(h, &ask, DTSS_REQUEST_LOG_READ);
 }

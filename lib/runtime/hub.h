@@ -323,8 +323,6 @@ struct hub_attempt {
 
 /* Copies up to *count attempts of the task, oldest first. Then sets *count to the number of attempts that the task has. */
 int hub_attempts(struct hub *hub, uint64_t task, struct hub_attempt *ret_attempts, uint64_t *count);
-/* Reads as much of the attempt's stderr as fits, starting at offset. */
-int hub_stderr(struct hub *hub, uint64_t task, uint32_t attempt, uint64_t offset, struct hub_text *ret_text);
 
 /* ---- logs and emitted values: output/ ---- */
 
@@ -349,10 +347,13 @@ void hub_values_free(struct dtss_values_page *page);
 
 /* ---- for event loops: wait.c ---- */
 
-int hub_watch_fd(struct hub *hub); /* it can be read when a task has ended that is watched */
-int hub_watch(struct hub *hub,
-	      uint64_t task); /* from now on; ask about it once afterwards, since it may have ended before */
-int hub_watched(struct hub *hub, uint64_t *ret_tasks, int max); /* those that may have ended; their watches are over */
+/* Each watch ends once, and hub_watched() then returns the ticket that the caller has chosen for it. */
+int hub_watch_fd(struct hub *hub); /* It is readable when a watch has ended. */
+/* Ends when the task may have finished. Read the task afterwards, because it may have finished before the call. */
+int hub_watch(struct hub *hub, uint64_t task, uint64_t ticket);
+/* Ends when hub_values() would have returned, even with an error. The page is discarded, so read it again. */
+int hub_watch_values(struct hub *hub, const struct dtss_values_read *read, uint64_t ticket);
+int hub_watched(struct hub *hub, uint64_t *ret_tickets, int max);
 
 /* ---- working: work.c ---- */
 

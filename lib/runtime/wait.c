@@ -29,18 +29,22 @@ static struct hub_waiter **waiter_place(struct hub *h, uint64_t task)
 	return &h->waiters[task % HUB_WAITERS];
 }
 
-static void waiter_end(struct hub *h, struct hub_waiter *w)
+static void waiter_tell(struct hub *h, struct hub_waiter *w)
 {
-	w->ended = 1;
-	h->waiting--;
-	if (w->heard != NULL) {
-		w->heard(w);
-		return;
-	}
 	w->next = h->told;
 	h->told = w;
 	while (write(h->tell[1], "", 1) < 0 && errno == EINTR)
 		;
+}
+
+static void waiter_end(struct hub *h, struct hub_waiter *w)
+{
+	w->ended = 1;
+	h->waiting--;
+	if (w->heard != NULL)
+		w->heard(w);
+	else
+		waiter_tell(h, w);
 }
 
 static void waiter_hear(struct hub *h, uint64_t task)
@@ -147,7 +151,7 @@ int hub_watch_fd(struct hub *h)
 	return rc < 0 ? rc : h->tell[0];
 }
 
-int hub_watch(struct hub *h, uint64_t task)
+int hub_watch(struct hub *h, uint64_t task, uint64_t ticket)
 {
 	struct hub_waiter *w;
 	int rc = DTSS_E_NOMEM;
@@ -157,6 +161,7 @@ int hub_watch(struct hub *h, uint64_t task)
 	w = calloc(1, sizeof *w);
 	if (w != NULL) {
 		w->task = task;
+		w->ticket = ticket;
 		hub_waiter_add(h, w);
 		hub_turn(h);
 		rc = 0;
@@ -165,7 +170,42 @@ int hub_watch(struct hub *h, uint64_t task)
 	return rc;
 }
 
-int hub_watched(struct hub *h, uint64_t *ret_tasks, int max)
+struct waiter_values {
+	struct hub_waiter waiter; /* It must be the first member. */
+	struct hub_ask ask;
+	struct hub *hub;
+};
+
+static void waiter_values_answered(struct hub_ask *ask)
+{
+	struct waiter_values *w = ask->owner;
+
+	waiter_tell(w->hub, &w->waiter);
+}
+
+int hub_watch_values(struct hub *h, const struct dtss_values_read *read, uint64_t ticket)
+{
+	struct waiter_values *w = malloc(sizeof *w);
+	int rc;
+
+	if (w == NULL)
+		return DTSS_E_NOMEM;
+	*w = (struct waiter_values){ .waiter = { .ticket = ticket }, .hub = h };
+	w->ask.request.type = DTSS_REQUEST_VALUES;
+	w->ask.request.u.values = read;
+	w->ask.answered = waiter_values_answered;
+	w->ask.owner = w;
+	pthread_mutex_lock(&h->lock);
+	rc = hub_begin(h, &w->ask);
+	if (rc == 0)
+		hub_turn_while_connected(h);
+	else
+		free(w);
+	pthread_mutex_unlock(&h->lock);
+	return rc;
+}
+
+int hub_watched(struct hub *h, uint64_t *ret_tickets, int max)
 {
 	struct hub_waiter *w;
 	char drained[64];
@@ -175,7 +215,7 @@ int hub_watched(struct hub *h, uint64_t *ret_tasks, int max)
 	while (read(h->tell[0], drained, sizeof drained) == (ssize_t)sizeof drained)
 		;
 	for (; count < max && (w = h->told) != NULL; count++) {
-		ret_tasks[count] = w->task;
+		ret_tickets[count] = w->ticket;
 		h->told = w->next;
 		free(w);
 	}

@@ -35,6 +35,7 @@ from ._postgres import Uncommitted
 from ._queue import Queue
 from ._schedule import When
 from ._stored_schedules import ScheduleInfo
+from ._stream import Stream, StreamEvent, emit
 from ._task import AsyncTask, Task
 from ._typing import Duration
 from ._waits import areceive, asleep, receive, sleep
@@ -47,10 +48,10 @@ __all__ = ["open", "Queue", "Task", "AsyncTask", "Job", "Jobs", "Progress", "Att
            "Refused", "Failed", "Stopped", "Uncommitted", "Fatal", "Retry", "Snooze", "Call", "JobInfo", "JobProgress",
            "QueueInfo", "LimitInfo", "Eta", "TimeRange", "Incomplete", "Unavailable", "register_type", "DtssWarning",
            "SoftTimeout", "When", "WorkerInfo", "ScheduleInfo", "sleep", "asleep", "receive", "areceive", "StepFailed",
-           "Suspended"]
+           "Suspended", "emit", "Stream", "StreamEvent"]
 __version__: str = _declared.DTSS_VERSION
 
-for _public in Failed, Job, Jobs, Progress, Queue, StepFailed, Suspended, Task:
+for _public in Failed, Job, Jobs, Progress, Queue, StepFailed, Stream, StreamEvent, Suspended, Task:
     _public.__module__ = __name__  # Pickles and tracebacks contain this name.
 for _module in _job, _task:
     vars(_module)["Queue"] = Queue  # They cannot import it, but typing.get_type_hints() looks for it there.

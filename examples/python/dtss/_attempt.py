@@ -121,6 +121,7 @@ class Host(Protocol):
     """What an attempt needs from its worker, which may be in another process. No method waits for the scheduler."""
 
     skips_time: bool  # The pause between the tries of a step takes no time.
+    captures: bool  # What a job prints and logs goes to its log.
 
     def connection(self) -> Hub: ...
 
@@ -134,6 +135,12 @@ class Host(Protocol):
 
     def note(self, fence: int, text: str) -> None:
         """Add a line to the attempt's stderr."""
+
+    def log(self, work: Work, stream: int, data: bytes) -> None:
+        """Append captured text to the attempt's stdout or stderr, or drop it."""
+
+    def emit(self, fence: int, value: bytes) -> int:
+        """Append one JSON value to the attempt's stream. Return 0 or an error code."""
 
     def progress(self, fence: int, report: Tuple[int, int, bytes]) -> None:
         """Pass on the values of Attempt.progress()."""
@@ -198,6 +205,9 @@ class Attempt:
         self._link: Optional[Hub] = None  # the connection with the attempt's token
         self._linking, self._ended = threading.Lock(), False
         self._uses_other_store = False  # An outage of another store is an ordinary failure of the job.
+        # A resumed run repeats what it has logged and emitted, until Replay.begin() finds it at a new operation.
+        self._is_muted: bool = task._is_durable and work.history == c.DTSS_HISTORY_RESUMED
+        self._is_output_closed = False
 
     @property
     def stopping(self) -> bool:
@@ -307,8 +317,10 @@ class Attempt:
             self._exit_if_forked(error)
             if self._replay:  # The job may have caught a refusal or a suspension, and raised another error.
                 error = self._replay.conclude(error) or error
+            self._is_output_closed = True  # The worker logs the failure next, and the outcome has the traceback too.
             return self._with_warnings(self._advised_failure(error))
         finally:
+            self._is_output_closed = True
             running.discard(self)
             _attempt.reset(token)
             if self._replay:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""The attempts of a job, and what each of them wrote to stderr."""
+"""The attempts of a job."""
 import ctypes
 from typing import List, NamedTuple
 
@@ -30,15 +30,3 @@ def attempts_of(hub: Hub, job: int) -> List[PastAttempt]:
     return [PastAttempt(each.number, each.worker.decode(errors="replace"), each.started_ns / 1e9, c.CAUSES[each.cause],
                         each.detail.decode(errors="replace"), bool(each.failed), bool(each.declined))
             for each in found[:count.value]]
-
-
-def stderr_of(hub: Hub, job: int, attempt: int) -> str:
-    text = b""
-    while True:
-        code, page = hub._text(_lib.hub_stderr, job, attempt, len(text))
-        if code == c.DTSS_E_NOT_FOUND:
-            return ""
-        _ok(code)
-        text += page
-        if len(page) < c.hub_text.text.size:
-            return text.decode(errors="replace")

@@ -15,19 +15,21 @@ from typing import (TYPE_CHECKING, Any, Callable, Container, Coroutine, Dict, It
                     Optional, Sequence, Set, Tuple, cast)
 from weakref import WeakValueDictionary
 
+from . import _capture
 from . import _declared as c
 from ._access import Files
 from ._attempt import Attempt, current, log
 from ._exceptions import Error, Refused, StopReason, because
 from ._info import STATES
 from ._inline_context import Loops, job_context
+from ._inline_output import InlineOutput
 from ._inline_schedules import InlineSchedules
 from ._inline_time import SKIPS_MAX, Parked, endless
 from ._inline_waits import History, InlineJournal
 from ._journal import Journal, Record
 from ._library import cut
 from ._native import Hub
-from ._records import Outcome, View, Work
+from ._records import Cursor, Outcome, Page, View, Work
 from ._spec import AFTER_WHEN, pairs_of, payload_of, spec_from, texts_of
 from ._replay import label_of
 from ._warnings import NUMBERS
@@ -37,12 +39,14 @@ if TYPE_CHECKING:
 
 Dependency = Tuple[int, str]  # the ID of a job, and one of AFTER_WHEN
 SNOOZES_MAX = 10_000
+VALUES_POLL_S = 0.02
 REASONS = {code: number for number, code in c.REASONS.items()}
 KEPT_MAX = 10_000  # finished jobs of a queue
 DEPTH_MAX = 50  # jobs that have submitted each other and share one stack
 DEEP_JOBS_MAX = 10_000  # jobs that one outermost submit() runs beyond that depth
 CONDITIONS = {"succeeded": "ok", "failed": "notok"}  # the condition of a dependency that each state meets
 CANCELLED = View("cancelled", True, "cancel", 0, "", reason="cancel")
+PARENT_CANCELLED = CANCELLED._replace(reason="parent_cancelled")
 
 _starting: ContextVar[Optional[Queue]] = ContextVar("dtss.starting", default=None)  # set for its start hooks
 
@@ -73,7 +77,11 @@ class Run:
         self.done: Set[str] = set()  # steps whose first kill is over
         self.killed, self.depth = False, 1
         self.warnings: Tuple[Tuple[str, str], ...] = ()  # as in an Outcome
-        self.backlog, self.is_cancelled = Backlog(), False
+        self.backlog = Backlog()
+        self.cancellation: Optional[View] = None  # how the job ends, or would have ended, now that it is cancelled
+        self.parent: Optional[Run] = None  # the job that it is attached to
+        self.output, self.notes = InlineOutput(queue.token), ""
+        self.next_history: int = c.DTSS_HISTORY_COPY  # the field history of its next run
         self.started_ns = self.finished_ns = 0
         self.names = {id}  # A dependent may refer to the job by its own ID or by that of a job that it has replaced.
         self.not_before_ns: int = self.created_ns + spec.delay_ms * 10 ** 6 if spec.delay_ms else spec.not_before_ns
@@ -84,6 +92,15 @@ class Run:
     @property
     def steps(self) -> Dict[str, bytes]:
         return {name: record.value for name, record in self.history.records.items()}
+
+    @property
+    def is_cancelled(self) -> bool:
+        return self.cancellation is not None
+
+    def ancestors(self) -> Iterator[Run]:
+        run = self
+        while run.parent:
+            yield (run := run.parent)
 
     @property
     def is_early(self) -> bool:
@@ -105,6 +122,14 @@ class Run:
     def finish(self, view: View) -> None:
         self.finished_ns = time.time_ns()
         self.view = view
+
+    def end_run(self, outcome: Outcome) -> None:
+        self.output.add_trace(self.notes + outcome.trace)
+        self.notes = ""
+        if outcome.control == c.DTSS_CONTROL_SUSPEND:
+            self.next_history = c.DTSS_HISTORY_RESUMED
+        elif outcome.control == c.DTSS_CONTROL_SNOOZE or self.snoozes:
+            self.next_history = c.DTSS_HISTORY_CONTINUED
 
     def settle(self, outcome: Outcome) -> None:
         """Finish the job with the outcome of its last attempt."""
@@ -155,7 +180,7 @@ class InlineHub:
     """Stands in for a queue's Hub, and is the Host of its attempts. submitter() returns the caller's queue."""
 
     _name = "an inline queue"
-    skips_time = True
+    skips_time = captures = True
 
     def __init__(self, submitter: Callable[[], Queue]) -> None:
         self.hooks, self._submitter = True, submitter
@@ -190,10 +215,11 @@ class InlineHub:
             if submitter.step and submitter.step.decode() in parent.history.requests:
                 return parent.history.requests[submitter.step.decode()]
             self._check_submitter(parent, submitter.detach, queue, specs)
+        owner = self._owner(parent, submitter)
         if self.hooks and queue not in self._ready:
             queue._for_inline(self._await_hooks)(queue)
         # Nested jobs share one stack, and unlike a comprehension, map() adds no frame to it.
-        ids = list(map(queue._for_inline(functools.partial(self._submit, queue)), specs))
+        ids = list(map(queue._for_inline(functools.partial(self._submit, queue, owner)), specs))
         if parent and submitter.step:
             parent.history.requests[submitter.step.decode()] = ids
         return ids
@@ -202,6 +228,10 @@ class InlineHub:
         """Return the job that a struct dtss_submitter names."""
         parent = None if submitter is None else self._running.get(submitter.fence)
         return parent if parent and parent.id == submitter.task else None
+
+    def _owner(self, parent: Optional[Run], submitter: Any) -> Optional[Run]:
+        """Return the job to which a submission is attached."""
+        return parent if parent and not submitter.detach and (submitter.durable or parent.parent) else None
 
     def _recipient(self, send: Any) -> Run:
         if send.task_key is None:
@@ -247,13 +277,17 @@ class InlineHub:
         run.after = self._dependencies(run)
         self._start_outermost(run)
 
-    def skip_time(self, id: int, timeout: Optional[float]) -> bool:
-        """Let time pass until a parked job has ended, but no more than the timeout. Return False for any other job."""
+    def skip_time(self, id: int, timeout: Optional[float], is_done: Callable[[], bool] = bool) -> bool:
+        """
+        Let time pass until a parked job has ended or is_done(), but no more than the timeout.
+
+        Return False for any other job.
+        """
         run = self._run(id)
         if run not in self._parked:
             return False
-        self._parked.advance(timeout, lambda: run not in self._parked)
-        if timeout is None and run in self._parked:
+        self._parked.advance(timeout, lambda: run not in self._parked or is_done())
+        if timeout is None and run in self._parked and not is_done():
             raise Error(f"job {id} would never finish: {self.why(id)[0]}, and no sleep or timeout is left "
                         "to skip; send the message before you wait for the result")
         return run in self._parked or run.view.ended
@@ -305,7 +339,7 @@ class InlineHub:
             raise
         self._ready.append(queue)
 
-    def _submit(self, queue: Queue, spec: Any) -> int:
+    def _submit(self, queue: Queue, parent: Optional[Run], spec: Any) -> int:
         if spec.image:
             raise Error(f"{self._name} cannot run containers; replace submit_container() with a mock in this test")
         if spec.name.decode() not in queue.tasks:
@@ -317,6 +351,9 @@ class InlineHub:
             for dependency, when in after_of(spec):  # Refuse a missing one before the job exists.
                 self._run(self._dependency(dependency, when))
             run = self._add(queue, spec)
+            run.parent = parent
+            if any(each.latest().is_cancelled for each in run.ancestors()):  # Its transaction has committed late.
+                run.cancellation = PARENT_CANCELLED
             if spec.key:
                 self._keys[self._key(queue, spec)] = run
         self._dispatch(run)
@@ -393,6 +430,9 @@ class InlineHub:
         return [self._run(id) for id, when in after if when not in ("any", CONDITIONS.get(self._run(id).view.state))]
 
     def _start(self, run: Run, queue: Queue, spec: Any) -> None:
+        if run.cancellation:
+            run.finish(run.cancellation)
+            return
         if any(self._run(id) in self._parked for id, _ in run.after):
             run.view = View("blocked", False, "none", 0, "", reason="waiting_for_dependency")
             self._parked.add(run)
@@ -405,18 +445,21 @@ class InlineHub:
         work = Work(run.id, run.id, 1, task.name, ctypes.string_at(spec.payload, spec.payload_len),
                     queue=spec.queue.decode(), tags=tuple(texts_of(spec.tags, spec.tag_count)),
                     headers=tuple(pairs_of(spec.headers, spec.header_count).items()), allow=spec.allow,
-                    is_strict=bool(spec.strict), attempts_max=spec.retry.attempts_max,
+                    is_strict=bool(spec.strict), attempts_max=spec.retry.attempts_max, is_attached=bool(run.parent),
                     schedule=run.labels.get("schedule", ""), scheduled=run.labels.get("slot", ""))
         skips = itertools.count()
+        if current() is None:  # A job may have redirected sys.stdout for itself.
+            _capture.install()
         while True:
             run.killed, fence = False, next(self._fences)
-            if run.snoozes:
-                work = work._replace(history=c.DTSS_HISTORY_CONTINUED)
             self._running[fence] = run
+            run.output.begin_run(attempt)
             run.view, run.started_ns = View("running", False, "none", attempt, ""), time.time_ns()
-            outcome = InlineAttempt(self, task, work._replace(fence=fence, attempt=attempt))._run(self._drive)
-            if run.is_cancelled:
-                run.finish(CANCELLED._replace(attempts=attempt))
+            work = work._replace(fence=fence, attempt=attempt, history=run.next_history)
+            outcome = InlineAttempt(self, task, work)._run(self._drive)
+            run.end_run(outcome)
+            if run.cancellation:
+                run.finish(run.cancellation._replace(attempts=attempt))
                 return
             if outcome.control == c.DTSS_CONTROL_SUSPEND:
                 if self._suspend(run, skips):
@@ -474,6 +517,15 @@ class InlineHub:
     def result(self, id: int) -> Optional[bytes]:
         return self._run(id).result
 
+    def output(self, id: int, attempt: int, stream: int) -> bytes:
+        return self._run(id).output.text(stream)
+
+    def values(self, id: int, cursor: Cursor, wait_ms: int) -> Page:
+        run = self._run(id)
+        if wait_ms and not run.output.page(cursor, run.view.ended).has_news():
+            time.sleep(min(wait_ms / 1000, VALUES_POLL_S))  # Another thread is running the job.
+        return run.output.page(cursor, run.view.ended)
+
     def why(self, id: int) -> Tuple[str, str]:
         run = self._run(id)
         if run in self._parked:
@@ -496,16 +548,26 @@ class InlineHub:
         raise Error(f"{self._name} makes no estimates; use an in-memory queue, dtss.open(), in this test")
 
     def cancel(self, id: int) -> None:
-        run = self._run(id)
-        if run.view.state == "running":
-            run.is_cancelled = True
-        elif not run.view.ended:
-            run.finish(CANCELLED._replace(attempts=run.view.attempts))
-            if self._parked.take(run):
-                self._keep(run)
-                self._parked.wake()
-        else:  # A scheduler would refuse, but there the job might still be waiting, so the call must not fail here.
+        """A scheduler refuses this for a finished job, but there the job might still be waiting."""
+        if not self._cancel_tree(self._run(id)):
             log.warning("dtss: job %d cannot be cancelled, because %s has already finished it", id, self._name)
+
+    def _cancel_tree(self, root: Run) -> bool:
+        """Cancel the job and its attached descendants. Return False if all of them have finished."""
+        with self._lock:
+            unfinished = [run for run in self._runs.values() if not run.view.ended
+                          and (run is root or any(each.id in root.names for each in run.ancestors()))]
+        if not unfinished:
+            return False
+        root.cancellation = root.cancellation or CANCELLED
+        for run in unfinished:
+            run.cancellation = run.cancellation or PARENT_CANCELLED
+            if run.view.state != "running":
+                run.finish(run.cancellation._replace(attempts=run.view.attempts))
+                if self._parked.take(run):
+                    self._keep(run)
+        self._parked.wake()
+        return True
 
     def remove(self, id: int) -> None:
         """The job stays in `runs`, and so keeps its key, as it does in a scheduler."""
@@ -558,7 +620,7 @@ class InlineHub:
 
     def _retry(self, run: Run) -> int:
         new = self._add(run.queue, run.spec)
-        new.not_before_ns = 0
+        new.not_before_ns, new.parent = 0, run.parent
         new.names |= run.names
         if run.view.state == "succeeded":
             new.history = run.history.for_repetition()
@@ -608,7 +670,15 @@ class InlineHub:
         return "cancel"
 
     def note(self, fence: int, text: str) -> None:
-        """There is no stored output, and the caller logs its warnings."""
+        if run := self._running.get(fence):
+            run.notes += text + "\n"
+
+    def log(self, work: Work, stream: int, data: bytes) -> None:
+        if run := self._runs.get(work.task):
+            run.output.log(stream, data)
+
+    def emit(self, fence: int, value: bytes) -> int:
+        return self._running[fence].output.emit(value)
 
     def progress(self, fence: int, report: Tuple[int, int, bytes]) -> None:
         self._running[fence].progress[:] = [report]

@@ -7,8 +7,8 @@ import threading
 import time
 import weakref
 from contextlib import AsyncExitStack, nullcontext, suppress
-from typing import (TYPE_CHECKING, Any, Callable, Generator, Generic, Iterable, Iterator, List, NamedTuple, Optional,
-                    Set, Tuple, Type, Union, cast)
+from typing import (TYPE_CHECKING, Any, Callable, Generator, Generic, Iterable, Iterator, List, Literal, NamedTuple,
+                    Optional, Set, Tuple, Type, Union, cast)
 
 from . import _declared as c
 from . import _children, _info, _loop, _options, _packed, _read_ahead, _results
@@ -27,6 +27,7 @@ from ._replay import durable_replay, require_step
 from ._requests import Request, refuse_transaction
 from ._safe_points import checkpoint, interruptible
 from ._send import Send
+from ._stream import Stream
 from ._system import CAN_FORK
 from ._typing import R, T, Duration
 from ._warnings import relayed, warn
@@ -37,6 +38,7 @@ if TYPE_CHECKING:
 WAIT_S = 0.25  # A wait for a job is cut into slices of this length, so that Ctrl-C is heard.
 LONG_WAIT_S = 5.0  # Each slice costs a request, so it is longer if a helper thread waits and nothing needs checking.
 REVIVAL_POLLS, REVIVAL_POLL_S = 100, 0.01
+LOG_STREAMS = {"stdout": c.DTSS_LOG_STDOUT, "stderr": c.DTSS_LOG_STDERR}
 
 
 class Failed(Error):
@@ -184,6 +186,7 @@ class Job(Generic[R]):
         """
         Cancel the job. If it is running, current().stopping becomes true inside its function.
 
+        The jobs that a durable job has started are cancelled with it, even if it has already finished.
         Inside Django's atomic(), the job is cancelled when the transaction commits.
         """
         if request := self._cancellation():
@@ -280,6 +283,31 @@ class Job(Generic[R]):
     async def ainfo(self) -> JobInfo:
         """Like info(), for use in asyncio code."""
         return await _aside(self.info)
+
+    def logs(self, stream: Optional[Literal["stdout", "stderr"]] = None) -> str:
+        """Return what the job's latest attempt has written so far: stdout and then stderr, or only one `stream`."""
+        if stream is not None and stream not in LOG_STREAMS:
+            raise ValueError(f"stream={stream!r}: expected 'stdout', 'stderr' or None")
+        view, hub, text = self._view(), self.queue._hub, b""
+        for name in LOG_STREAMS if stream is None else [stream]:
+            data = hub.output(view.id, view.attempts, LOG_STREAMS[name])
+            if text and data and not text.endswith(b"\n"):
+                text += b"\n"
+            text += data
+        return text.decode(errors="replace")
+
+    async def alogs(self, stream: Optional[Literal["stdout", "stderr"]] = None) -> str:
+        """Like logs(), for use in asyncio code."""
+        return await _aside(self.logs, stream)
+
+    def stream(self, cursor: Optional[str] = None, timeout: Optional[Duration] = None) -> Stream:
+        """
+        Return the values of dtss.emit() as StreamEvent objects, for `for` or `async for`, until the job has finished.
+
+        The stream begins with the first value, or after the event that has this `cursor`. It raises TimeoutError when
+        it has waited `timeout` seconds for the next event. A job's failure ends it without an exception.
+        """
+        return Stream(self, cursor, _options.seconds(timeout))
 
     def as_argument(self) -> R:
         """Return this job, typed as its result, so that a type checker accepts it as an argument of submit()."""
@@ -385,7 +413,7 @@ class Job(Generic[R]):
                     if not view.down_since:
                         await _aside(attempt._check_wait, self.queue, view.id)
                     await stack.enter_async_context(attempt._awaiting(self.queue, view.id))
-                id, ended = view.id, self.queue._watch(view.id)
+                id, ended = view.id, self.queue._watches.for_end(self.queue._hub, view.id)
                 while not (view := await _aside(self._poll, id, view)).ended and view.id == id:
                     if view.down_since:
                         await asyncio.sleep(WAIT_S)

@@ -14,7 +14,8 @@ from ._exceptions import Refused, Unavailable, _ok, _refused, _with_reason
 from ._interrupt import deadline, interruptibly, time_left, under_gevent
 from ._journal import HubJournal, Journal
 from ._library import _brief, _here, _lib, cut, message_buffer, strings
-from ._records import FACTS, SUCCEEDED, Outcome, View, Work, _detailed_view, _result_of, _success_view, _work, view_of
+from ._records import (FACTS, SUCCEEDED, Cursor, Outcome, Page, View, Work, _detailed_view, _page_of, _result_of,
+                       _success_view, _values_read, _work, view_of)
 from ._system import advice_for_missing, lacks_dtssd
 from ._warnings import NUMBERS, listed, warn
 
@@ -313,14 +314,44 @@ class Hub:
     def watch_fd(self) -> int:
         return _ok(_lib.hub_watch_fd(self._hub))
 
-    def watch(self, task: int) -> None:
-        _ok(_lib.hub_watch(self._hub, task))
+    def watch(self, task: int, ticket: int) -> None:
+        _ok(_lib.hub_watch(self._hub, task, ticket))
+
+    def watch_values(self, task: int, cursor: Cursor, wait_ms: int, ticket: int) -> None:
+        _ok(_lib.hub_watch_values(self._hub, _values_read(task, cursor, wait_ms), ticket))
 
     def watched(self) -> List[int]:
-        tasks, ended = (ctypes.c_uint64 * 1000)(), []
-        while count := _ok(_lib.hub_watched(self._hub, tasks, len(tasks))):
-            ended += tasks[:count]
+        tickets, ended = (ctypes.c_uint64 * 1000)(), []
+        while count := _ok(_lib.hub_watched(self._hub, tickets, len(tickets))):
+            ended += tickets[:count]
         return ended
+
+    def values(self, task: int, cursor: Cursor, wait_ms: int) -> Page:
+        pages: List[Page] = []
+        message = message_buffer()
+
+        def read(hub: Any) -> int:
+            """The thread that makes the request frees the page, because the caller may have given up."""
+            pointer = ctypes.POINTER(c.dtss_values_page)()
+            code = int(_lib.hub_values(hub, _values_read(task, cursor, wait_ms), ctypes.byref(pointer), message))
+            if code == 0:
+                pages.append(_page_of(pointer))
+            return code
+
+        _ok(self._ask(read), message)
+        return pages[0]
+
+    def output(self, task: int, attempt: int, stream: int) -> bytes:
+        """Return the stored stdout or stderr of an attempt."""
+        data, text, message = bytearray(), c.hub_text(), message_buffer()
+        while True:
+            code = self._ask(_lib.hub_read_log, task, attempt, stream, len(data), text, message)
+            if code == c.DTSS_E_NOT_FOUND:
+                return bytes(data)
+            _ok(code, message)
+            data += ctypes.string_at(ctypes.addressof(text) + c.hub_text.text.offset, text.len)
+            if text.len < c.hub_text.text.size:
+                return bytes(data)
 
     def _text(self, function: Callable[..., int], *arguments: Any) -> Tuple[int, bytes]:
         text = c.hub_text()
@@ -460,9 +491,9 @@ class Hub:
         self.end(work, outcome)
         return self.take(0)
 
-    def log(self, work: Work, stream: int, offset: int, data: bytes) -> None:
-        """Store output in the background. Call this before end()."""
-        _ok(_lib.hub_log(self._hub, work.task, work.fence, stream, offset, data, min(len(data), c.DTSS_LOG_CHUNK_MAX)))
+    def write(self, work: Work, stream: int, data: bytes) -> int:
+        """Store text or a value in the background. Call this before end(). Only a value can cause an error code."""
+        return int(_brief.hub_write(self._hub, work.task, work.fence, stream, data, len(data)))
 
     def progress(self, fence: int, done: int, total: int, message: bytes) -> None:
         _lib.hub_progress(self._hub, fence, done, total, message)

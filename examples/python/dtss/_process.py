@@ -9,7 +9,6 @@ or it reaches a limit.
 from __future__ import annotations
 
 import fcntl
-import functools
 import logging
 import math
 import mmap
@@ -24,7 +23,7 @@ from contextlib import contextmanager, nullcontext, suppress
 from multiprocessing.connection import Connection, Pipe
 from typing import Any, Iterator, List, Optional, Set, Tuple, get_args
 
-from . import _attempt, _loop, _safe_points, _signals, _stall
+from . import _attempt, _capture, _loop, _safe_points, _signals, _stall
 from . import _declared as c
 from ._attempt import Attempt, failure_level, log
 from ._control import SoftTimeout
@@ -90,7 +89,7 @@ class Child:
     def __init__(self, worker: Worker, channel: Connection, stop: mmap.mmap, overdue: mmap.mmap,
                  output: Output) -> None:
         self.queue, self.channel, self.stop, self.overdue = worker.queue, channel, stop, overdue
-        self.output, self.fence, self.interruptible = output, 0, False
+        self.output, self.captures, self.fence, self.interruptible = output, worker.captures, 0, False
         self.lock = threading.Lock()  # One thread at a time uses the channel.
         self.cancelling, self.cancelled = threading.RLock(), False
         self.prompter: Optional[threading.Thread] = None
@@ -107,7 +106,8 @@ class Child:
         inheritance.warn()
         if hooks.cancel_queries:
             _signals.start_thread("dtss-stop", self._await_stop)
-        hooks.around_job = functools.partial(self.output.capture, hooks.around_job)
+        if self.captures:
+            _capture.install()
         self._run_jobs(announce)
         hooks.stop()
 
@@ -132,6 +132,7 @@ class Child:
             while True:
                 work = self.channel.recv()
                 outcome = self._run(work)
+                self.output.open_for(0)
                 _flush()
                 with self.lock:
                     self.fence = 0
@@ -141,6 +142,8 @@ class Child:
         if problem := self.queue._import_task(work.name):  # The supervisor may have imported it after the fork.
             return Outcome(exit_code=1, detail=problem)
         attempt = Attempt(self, self.queue.tasks[work.name], work)
+        self.output.open_for(work.fence)
+        _capture.adopt_new_threads(attempt)
         try:
             self.fence, self.interruptible = work.fence, True
             with nullcontext() if attempt._task._soft_timeout is None else self._handling_soft_timeout():
@@ -220,6 +223,13 @@ class Child:
 
     def note(self, fence: int, text: str) -> None:
         self._call("note", fence, text)
+
+    def log(self, work: Work, stream: int, data: bytes) -> None:
+        self.output.append(work.fence, stream, data)
+
+    def emit(self, fence: int, value: bytes) -> int:
+        code = self._call("emit", fence, value)
+        return int(c.DTSS_E_FENCED if code is True else code)
 
     def progress(self, fence: int, report: Tuple[int, int, bytes]) -> None:
         self._call("progress", fence, report)
@@ -424,8 +434,9 @@ class ProcessRunner:
         process = self._prepare()
         if process is None:
             return RELEASED
-        process.output.begin(work)
-        return process.output.finish(self._supervise(process, work))
+        outcome = self._supervise(process, work)
+        process.output.finish(work)
+        return outcome
 
     def _supervise(self, process: Process, work: Work) -> Outcome:
         self.lines, process.overdue[0] = [], 0
@@ -446,7 +457,7 @@ class ProcessRunner:
                     if process.overdue[0] and time.monotonic() >= signal_at and not process.has_exited():
                         os.kill(process.pid, SOFT_SIGNAL)  # Its subprocesses continue.
                         signal_at = time.monotonic() + SOFT_REPEAT_S
-                    process.output.send_if_due()
+                    process.output.send(work)
         except (EOFError, OSError):
             return self._died(process, work)
         if outcome.succeeded:

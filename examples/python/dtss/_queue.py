@@ -46,10 +46,9 @@ from ._step_tries import Policy
 from ._stored_schedules import ScheduleInfo
 from ._task import AsyncTask, Task
 from ._typing import P, R, Duration, Exceptions
+from ._watches import Watches
 
 if TYPE_CHECKING:
-    import asyncio
-
     from ._access import File
     from ._task import _Decorator
 
@@ -57,11 +56,6 @@ F = TypeVar("F", bound=Callable[..., Any])
 Around = TypeVar("Around", bound=Callable[[Call, Callable[[], Any]], Any])
 OnSubmit = TypeVar("OnSubmit", bound=Callable[[Call], None])
 TOKEN_MAX = 2048
-
-
-def _done(future: asyncio.Future[None]) -> None:
-    if not future.done():
-        future.set_result(None)
 
 
 class Queue:
@@ -93,8 +87,8 @@ class Queue:
         self._hooks = Hooks()
         self._own: Optional[Hub] = None
         self._elsewhere = self._has_logged_inline = False
-        self._waiting: Dict[int, List[asyncio.Future[None]]] = {}
-        self._lock, self._joining = threading.Lock(), threading.Lock()
+        self._watches = Watches()
+        self._joining = threading.Lock()
         self._working = threading.Lock()
         self._lifecycle = Lifecycle()
         _queues.add(self)
@@ -255,28 +249,9 @@ class Queue:
         """Wrap a function that runs inline jobs. Only dtss.django moves them to another thread."""
         return function
 
-    def _watch(self, id: int) -> asyncio.Future[None]:
-        """Done when that job may have ended."""
-        import asyncio
-        hub, loop = self._hub, asyncio.get_running_loop()
-        ended = loop.create_future()
-        with self._lock:
-            self._waiting.setdefault(id, []).append(ended)
-        hub.add_reader(loop, self._told)
-        hub.watch(id)
-        return ended
-
-    def _told(self, hub: Hub) -> None:
-        for id in hub.watched():
-            with self._lock:
-                told = self._waiting.pop(id, [])
-            for ended in told:
-                if not ended.get_loop().is_closed():
-                    ended.get_loop().call_soon_threadsafe(_done, ended)
-
     def _forked(self) -> None:
         """A child joins as a program of its own; tasks in memory are its parent's."""
-        self._lock, self._joining = threading.Lock(), threading.Lock()
+        self._joining = threading.Lock()
         if self._own is not None and not self._is_inline:
             self._own.forked()
             self._own = None
@@ -646,7 +621,7 @@ class Queue:
     def work(self, threads: int = 1, *, processes: int = 0, prefetch: Optional[int] = None, until_idle: bool = False,
              queues: Optional[Iterable[str]] = None, tags: Sequence[str] = (), max_jobs: Optional[int] = None,
              max_memory: Optional[int] = None, stop_timeout: Optional[Duration] = None,
-             name: Optional[str] = None) -> None:
+             name: Optional[str] = None, logs: bool = True) -> None:
         """
         Run jobs until SIGINT or SIGTERM arrives, then wait for the running jobs and return.
 
@@ -661,12 +636,14 @@ class Queue:
         stop_timeout  after a signal, stop the running jobs after this many seconds and hand them back, without using
                     a retry (default: no limit)
         name        name of the worker; a name in use gets a suffix, and a worker token's name overrides it
+        logs        copy what each job prints and logs into that job's log
         """
         if self._is_inline and not until_idle:
             raise Error("the queue is inline, so submit() runs its jobs and a worker would get none")
         if not self._is_inline:
             work(self, threads, processes, prefetch, until_idle, queues, tags, max_jobs, max_memory,
-                 None if stop_timeout is None else _options.number(float, 0)("stop_timeout", stop_timeout), name)
+                 None if stop_timeout is None else _options.number(float, 0)("stop_timeout", stop_timeout), name,
+                 _options._flag("logs", logs))
 
 
 _queues: weakref.WeakSet[Queue] = weakref.WeakSet()

@@ -35,8 +35,7 @@ class Outcome(NamedTuple):
     """How an attempt ended: its result, its stderr, and the facts from which dtss_attempt_classify(3) decides."""
 
     result: Optional[bytes] = None
-    trace: str = ""  # the attempt's stderr
-    trace_offset: int = 0  # The attempt has already stored this many bytes of stderr.
+    trace: str = ""  # It follows the captured text on the attempt's stderr.
     detail: str = ""
     is_signalled: bool = False  # The job failed because a signal that a shutdown sends killed its subprocess.
     warnings: Tuple[Tuple[str, str], ...] = ()  # the code and the detail of each warning to store
@@ -87,6 +86,42 @@ class View(NamedTuple):
     control: int = 0  # of the last attempt
     has_warnings: bool = False
     session: int = 0  # of the hub, when the response arrived
+
+
+class Cursor(NamedTuple):
+    """A position in the values that a job has emitted."""
+
+    attempt: int = 0
+    offset: int = 0
+
+    def __str__(self) -> str:
+        return f"{self.attempt}:{self.offset}"
+
+
+class Page(NamedTuple):
+    """A struct dtss_values_page."""
+
+    start: Cursor
+    data: bytes
+    has_restarted: bool
+    has_ended: bool
+
+    def has_news(self) -> bool:
+        return bool(self.data) or self.has_restarted or self.has_ended
+
+
+def _values_read(task: int, cursor: Cursor, wait_ms: int) -> Any:
+    return c.dtss_values_read(ctypes.sizeof(c.dtss_values_read), task, cursor.offset, cursor.attempt, wait_ms)
+
+
+def _page_of(pointer: Any) -> Page:
+    """Copy and free a struct dtss_values_page. Its data ends in no NUL, so ctypes must not read it as a string."""
+    got = pointer.contents
+    try:
+        data = ctypes.string_at(ctypes.c_void_p.from_buffer(got, c.dtss_values_page.data.offset), got.len)
+        return Page(Cursor(got.attempt, got.offset), data, bool(got.has_restarted), bool(got.has_ended))
+    finally:
+        _brief.hub_values_free(pointer)
 
 
 def view_of(got: Any) -> View:

@@ -173,6 +173,7 @@ class Replay:
 
     def begin(self) -> None:
         """Note that an operation is about to start, so the job has survived the pending errors. Then call flush()."""
+        self.attempt._is_muted = False
         if self._pending:
             with self._changed:
                 self._due, self._pending = self._due + self._pending, []

@@ -13,7 +13,7 @@ from contextlib import contextmanager, suppress
 from typing import TYPE_CHECKING, Any, Callable, Iterable, Iterator, List, Optional, Sequence
 
 from . import _declared as c
-from . import _deferred, _signals
+from . import _capture, _deferred, _signals
 from ._attempt import log
 from ._exceptions import Error, Refused
 from ._native import Hub
@@ -35,7 +35,7 @@ NAME_MAX = 200  # The scheduler needs the rest of a worker's name for a suffix.
 
 def work(queue: Queue, threads: int, processes: int, prefetch: Optional[int], until_idle: bool,
          queues: Optional[Iterable[str]], tags: Sequence[str], max_jobs: Optional[int],
-         max_memory: Optional[int], stop_timeout: Optional[float], name: Optional[str]) -> None:
+         max_memory: Optional[int], stop_timeout: Optional[float], name: Optional[str], logs: bool) -> None:
     _check_system(processes=processes, max_jobs=max_jobs, max_memory=max_memory)
     _check(queue, threads, processes, 0 if prefetch is None else prefetch)
     _check_limits(processes, max_jobs, max_memory)
@@ -59,13 +59,13 @@ def work(queue: Queue, threads: int, processes: int, prefetch: Optional[int], un
             if queue._schedules:
                 _await_admission(hub, names)
                 _declare_if_allowed(queue, hub)
-            _work(Worker(queue, hub, slots, runner, names, tags), until_idle, not processes, stop_timeout)
+            _work(Worker(queue, hub, slots, runner, names, tags, logs), until_idle, not processes, stop_timeout)
         finally:
             _signals.start_thread("dtss", hub.close).join(CTRL_C_S)
     elif queue._working.acquire(blocking=False):
         try:
             declare(queue, hub)
-            _work(Worker(queue, hub, slots, runner, names, tags), until_idle, True, stop_timeout)
+            _work(Worker(queue, hub, slots, runner, names, tags, logs), until_idle, True, stop_timeout)
         finally:
             queue._working.release()
     else:
@@ -208,6 +208,8 @@ def _reaper() -> Callable[[], None]:
 def _work(worker: Worker, until_idle: bool, runs_hooks: bool, stop_timeout: Optional[float]) -> None:
     if runs_hooks:
         worker.queue._lifecycle.start()
+        if worker.captures:
+            _capture.install()
     try:
         with _stop_signals() as heard:
             worker.heard, reap = heard, _reaper()

@@ -26,6 +26,7 @@ from . import _declared as c
 from . import _numbers, _packed, _step_django, _step_tx, _zones
 from ._attempt import Attempt, _Declined, current, log, running
 from ._call import Shape, from_json, from_own_json, is_interactive, is_json, name_of, to_result
+from ._capture import UNCAPTURED
 from ._exceptions import Error, Unstorable
 from ._journal import Record
 from ._models import UnknownField
@@ -587,7 +588,7 @@ def _to_value(result: Any, what: str, limit: int) -> bytes:
 
 def _report(attempt: Attempt, text: str) -> None:
     if _warn(attempt, text):
-        log.warning("dtss: job %d (%s): %s", attempt.job, attempt._task.name, text)
+        log.warning("dtss: job %d (%s): %s", attempt.job, attempt._task.name, text, extra={UNCAPTURED: True})
 
 
 def steps_of(attempt: Attempt) -> Steps:

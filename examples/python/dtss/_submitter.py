@@ -20,7 +20,7 @@ def identify(queue: Any, detach: bool, step: Optional[str] = None) -> Optional[A
         return c.dtss_submitter(detach=True) if detach else None  # A command's attempt token names its task.
     # Another thread of a job's process may serve several jobs, so the cancellation of one is no reason to refuse it.
     return c.dtss_submitter(attempt.job, attempt.fence, detach or attempt is not current(),
-                            step=None if step is None else step.encode())
+                            step=None if step is None else step.encode(), durable=attempt._task._is_durable)
 
 
 def parent_of(queue: Any, detach: bool) -> int:

@@ -53,6 +53,9 @@ def add_late_arguments(parser: argparse.ArgumentParser) -> None:
                 help="name of the worker; a name in use gets a suffix, and a worker token's name overrides it "
                      "(default: the first task's name up to its last dot, or python)")
     with suppress(argparse.ArgumentError):
+        parser.add_argument("--no-logs", dest="dtss_no_logs", action="store_true",
+                            help="do not copy what a job prints and logs into the job's log")
+    with suppress(argparse.ArgumentError):
         parser.add_argument(
             "--log-level", dest="dtss_log_level", type=str.lower, choices=("debug", "info", "warning", "error"),
             help="log messages of this level and above; info adds a line for each job "
@@ -81,6 +84,8 @@ def work(load: Callable[[], Queue], given: Mapping[str, Any], owns_process: bool
             _set_log_level(level)
         if (name := given.get("dtss_name")) is not None:  # A subclass of Queue may have a work() without it.
             run = functools.partial(run, name=name)
+        if given.get("dtss_no_logs"):
+            run = functools.partial(run, logs=False)
         run(given["threads"], processes=given["processes"], prefetch=given["prefetch"],
             until_idle=given["until_idle"], queues=_names(given["queues"]), tags=_names(given["tags"]) or (),
             max_jobs=given["max_jobs"], max_memory=given["max_memory"], stop_timeout=given["stop_timeout"])

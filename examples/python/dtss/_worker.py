@@ -117,8 +117,8 @@ class Worker:
     skips_time = False
 
     def __init__(self, queue: Queue, hub: Hub, slots: Slots, runner: Callable[[Worker], Runner],
-                 queues: List[str], tags: Sequence[str]) -> None:
-        self.queue, self.hub, self.slots = queue, hub, slots
+                 queues: List[str], tags: Sequence[str], captures: bool) -> None:
+        self.queue, self.hub, self.slots, self.captures = queue, hub, slots, captures
         self.mask = _signals.get_mask()  # Jobs run with the signal mask of the thread that called work().
         self.stop = threading.Event()
         self.drained = threading.Event()  # The worker has stopped, and all outcomes are stored.
@@ -194,6 +194,13 @@ class Worker:
         with self._changed:
             if fence in self.slots.started and len(self._notes.setdefault(fence, [])) < NOTES_MAX:
                 self._notes[fence].append(text + "\n")
+
+    def log(self, work: Work, stream: int, data: bytes) -> None:
+        self.hub.write(work, stream, data)
+
+    def emit(self, fence: int, value: bytes) -> int:
+        work = self.slots.started.get(fence)
+        return int(c.DTSS_E_FENCED) if work is None else self.hub.write(work, c.DTSS_LOG_VALUES, value)
 
     def progress(self, fence: int, report: Tuple[int, int, bytes]) -> None:
         self.hub.progress(fence, *report)
@@ -314,10 +321,8 @@ class Worker:
             self._declines.note(work, outcome.detail)
         if work.fence in self._notes:
             outcome = outcome._replace(trace="".join(self._notes.pop(work.fence)) + outcome.trace)
-        if outcome.trace and (outcome.succeeded or outcome.trace_offset):
-            with suppress(Refused):
-                self.hub.log(work, c.DTSS_LOG_STDERR, outcome.trace_offset, outcome.trace.encode(errors="replace"))
-            outcome = outcome._replace(trace="")
+        if outcome.trace and outcome.succeeded:
+            self.log(work, c.DTSS_LOG_STDERR, outcome.trace.encode(errors="replace"))
         slots = self.slots
         with self._changed:
             slots.end(work)

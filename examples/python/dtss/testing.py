@@ -36,7 +36,7 @@ from typing import Any, Callable, Coroutine, Dict, Iterator, List, Optional, Seq
 import pytest
 
 from . import Queue, Task, Uncommitted
-from . import _async_tx, _loop, _options, _send
+from . import _async_tx, _loop, _options, _send, _submitter
 from . import _declared as c
 from ._exceptions import Error, Refused, Rejected
 from ._inline import InlineHub, Run
@@ -70,7 +70,7 @@ class Inline(InlineHub):
         self.runs: List[Run] = []
         self._refs: Dict[str, Callable[[], Optional[int]]] = {}
         self._later: List[Callable[[], int]] = []
-        self._queue = threading.local()
+        self._queue, self._row_writer = threading.local(), threading.local()
         self._notes: List[str] = []
         self._loop: Optional[asyncio.AbstractEventLoop] = None
 
@@ -111,8 +111,12 @@ class Inline(InlineHub):
 
     def cancel(self, id: int) -> None:
         """Existing tests cancel jobs that the fixture has already run, so it logs no warning."""
-        if not self._run(id).view.ended:
-            super().cancel(id)
+        self._cancel_tree(self._run(id))
+
+    def _owner(self, parent: Optional[Run], submitter: Any) -> Optional[Run]:
+        """The job of an outbox row belongs to the job that wrote the row, whoever causes it to be read."""
+        writer: Optional[Run] = vars(self._row_writer).pop("now", super()._owner(parent, submitter))
+        return writer
 
     def queue_list(self, *arguments: Any) -> Any:
         raise Error("dtss_inline has no queue settings or limits; use an in-memory queue, dtss.open(), in this test")
@@ -133,9 +137,9 @@ class Inline(InlineHub):
         self.work()
         self._parked.advance(_options.number(float, 0)("seconds", seconds))
 
-    def skip_time(self, id: int, timeout: Optional[float]) -> bool:
+    def skip_time(self, id: int, timeout: Optional[float], is_done: Callable[[], bool] = bool) -> bool:
         self.work()  # A transaction may have sent a message.
-        return super().skip_time(id, timeout) or self._run(id).view.ended
+        return super().skip_time(id, timeout, is_done) or self._run(id).view.ended
 
     def send_later(self, send: _send.Send, tx: Any) -> None:
         """Like later(), for a message."""
@@ -172,6 +176,7 @@ class Inline(InlineHub):
         return done
 
     def note(self, fence: int, text: str) -> None:
+        super().note(fence, text)
         self._notes.append(text)
 
     def later(self, task: Task[Any, Any], tx: Any, call: Packed, group: Optional[str] = None) -> Row:
@@ -183,14 +188,18 @@ class Inline(InlineHub):
         if is_postponed and getattr(task.queue, "on_commit"):
             return cast(Row, tx.postpone(made, lambda: task._submit(linked(), is_committed=True)))
         rejections: List[str] = []
+        writer = self._runs.get(_submitter.parent_of(task.queue, task._options.detach))
 
         def accept() -> List[int]:
             try:
+                self._row_writer.now = writer
                 return task._submit(linked())
             except Refused as error:
                 rejections.append(str(error))
             except Rejected:
                 rejections.append("after_refs: a row that this one depends on was rejected or does not exist")
+            finally:
+                vars(self._row_writer).pop("now", None)
             self._report_rejection(task.queue, made[0], rejections[0])
             return [0]
 

@@ -134,3 +134,15 @@ def flows(request, place):
         place.begin(durable_app.__file__, request.param)
     yield app
     q.close()
+
+
+@pytest.fixture(params=["inline", "threads", "processes"])
+def talkers(request, place):
+    """Like flows, for the tasks of output_app.py."""
+    import dtss
+    import output_app
+    q = dtss.open("jobs.db", inline=request.param == "inline")
+    if request.param != "inline":
+        place.spawn(sys.executable, output_app.__file__, request.param)
+    yield output_app.define(q)
+    q.close()

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""What jobs in child processes print."""
+"""What jobs in child processes print. test_logs.py has the tests that apply to every kind of worker."""
 import os
 import subprocess
 
@@ -51,14 +51,13 @@ def test_long_output_is_cut_with_a_notice(place):
         assert jobs[0].result() == 1
     """)
     text = place.dtss("logs", "1")
-    assert 2 ** 20 - 10 < len(text.encode()) <= 2 ** 20 and text.endswith("only in the worker's output]\n")
+    kept, _, notice = text.rpartition("\n[")
+    assert 2 ** 20 - 2 < len(kept.encode()) <= 2 ** 20 and notice.endswith("the rest is not stored]\n")
     assert place.dtss("logs", "2") == "next"
 
 
 def test_printing_does_not_make_snoozes_count_as_attempts(place):
     place.write("app.py", TASKS + """
-    import dtss._output
-    dtss._output.SEND_S = 60
     runs = iter(range(4))
     """)
     place.run("""
@@ -66,7 +65,7 @@ def test_printing_does_not_make_snoozes_count_as_attempts(place):
         q.work(processes=1, until_idle=True)
         assert (job.info().attempts, job.info().snoozes) == (1, 3)
     """)
-    assert place.dtss("logs", "1") == "polling"
+    assert place.dtss("logs", "1") == "polling" * 4
 
 
 def test_output_appears_while_the_job_runs(place):
@@ -82,9 +81,6 @@ def test_output_appears_while_the_job_runs(place):
 def test_an_unresponsive_scheduler_does_not_keep_a_printing_job_running(place, server, monkeypatch):
     monkeypatch.setenv("STORE", server.address)
     place.write("app.py", TASKS + """
-    import dtss._output
-    dtss._output.SEND_S = 0
-
     @q.task
     def chatter():
         if dtss.current().number > 1:

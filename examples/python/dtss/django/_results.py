@@ -29,7 +29,7 @@ from .. import Attempt, Refused, current
 from .. import _declared as c
 from .._call import Shape
 from .._exceptions import NOT_FOUND
-from .._history import PastAttempt, attempts_of, stderr_of
+from .._history import PastAttempt, attempts_of
 from .._native import Hub
 from .._spec import as_json, payload_of
 from . import _keys
@@ -132,7 +132,7 @@ def record_error(error: BaseException) -> Any:
 
 
 def _stored_error(hub: Hub, job: int, attempt: PastAttempt) -> Any:
-    text = stderr_of(hub, job, attempt.number)
+    text = hub.output(job, attempt.number, c.DTSS_LOG_STDERR).decode(errors="replace")
     noted = re.search(f"^{CLASS_NOTE}(.*)\n", text, re.M)  # The job's own output comes before this line.
     return TaskError(exception_class_path=noted[1] if noted and attempt.cause == "exit" else "dtss.Failed",
                      traceback=(text[noted.end():] if noted else text) or attempt.detail or attempt.cause)
