@@ -122,8 +122,8 @@ def _wrap_pools() -> None:
 
 
 def _wrap_stream(file: Any, stream: int) -> None:
-    original = getattr(file, "write", None)
-    if original is None or not inspect.isroutine(original) or hasattr(original, "_dtss_stream"):  # A mock stays one.
+    original: Any = getattr(file, "write", None)
+    if not inspect.isroutine(original) or hasattr(original, "_dtss_stream"):  # A mock stays one.
         return
 
     def write(text: Any, *args: Any, **kwargs: Any) -> Any:

@@ -14,7 +14,7 @@ HERE = Path(__file__).parents[1]
 PAGE = (HERE.parents[1] / "man/dtss_python_handlers.7").read_text().split(".Ss OpenTelemetry")[0]
 OUTPUTS = ["200 1 2\n", "total: 5 words\n", "1 ZeroDivisionError: division by zero\n0.25\n",
            "crm None 100/m\nuser:ann 1 None\n", "1 mailbox full ready\n",
-           "starting greet for acme\nhello, Ann\n", "[job 1] the disk is almost full\n"]
+           "starting greet for acme\nhello, Ann\n", "[job 1] the disk is almost full\n", "Hello, Ann\n"]
 TASKS, SCRIPT = re.findall(r"```python\n(.*?)```", (HERE / "README.md").read_text(), re.S)[:2]
 
 
