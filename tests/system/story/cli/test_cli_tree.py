@@ -47,6 +47,22 @@ def test_lists_find_finished_and_unfinished_relatives(store, request):
     same([s.probe(f"/tasks?parent={value}")[0] for value in ("", "0", "x")], [400] * 3)
 
 
+def test_the_index_has_children_that_finish_before_and_after_a_restart():
+    s = Scheduler()
+    root = start_run(s)
+    early = submit_children(root, "early", 40)
+    s.submit_many(1100, hold=True, name="other")
+    late = submit_children(root, "late", 40, labels={"team": "a"})
+    s.dtss("cancel", "--name", "early")
+    s.stop()
+    until(s.start().leads)
+    s.dtss("cancel", "--all")
+    s.stop()
+    until(s.start().leads)
+    same(listed(s, f"parent={root.id}&state=cancelled"), early + late)
+    same(listed(s, f"ancestor={root.id}&label=team=a"), late)
+
+
 def test_any_try_stands_for_its_job():
     s = Scheduler()
     first = start_run(s, "publish")
