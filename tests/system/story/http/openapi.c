@@ -21,7 +21,7 @@
 #define GROUPS "/api/v2/groups"
 #define MANY                                                                                                                     \
 	"&cause=rule&queue=q&name=n&label=l&worker=w&owner=o&group=g&search=s&key=k&depends_on=1&after=1.0.2&all=no&dry_run=yes" \
-	"&warnings=yes&error=e&arg=a&fingerprint=0123456789ab"
+	"&warnings=yes&error=e&arg=a&fingerprint=0123456789ab&parent=1&ancestor=1"
 
 static const struct step {
 	const char *method;
@@ -63,6 +63,7 @@ static const struct step {
 	{ "POST", TASKS "/3/input?offset=0&end=0", "it has none", 409 },
 	{ "POST", WORKERS "/w/input?task=3&fence=9&offset=0&last=0", "", 200 },
 	{ "POST", TASKS "/hold?ids=3", "", 200 },
+	{ "POST", TASKS "/3/cancel?dry_run=yes", "", 200 },
 	{ "POST", TASKS "/3/cancel", "", 200 },
 	{ "POST", TASKS "/3/remove", "", 409 },
 	{ "POST", POLL "3000",
@@ -84,7 +85,7 @@ static const struct step {
 	  200 },
 	{ "GET", "/api/v2/errors?depends_on=1&warnings=yes&error=e&arg=a&fingerprint=0123456789ab&until=1h", NULL,
 	  200 },
-	{ "GET", "/api/v2/errors?ids=1&array=1&retried=no&indices=no", NULL, 200 },
+	{ "GET", "/api/v2/errors?ids=1&parent=1&ancestor=1&array=1&retried=no&indices=no", NULL, 200 },
 	{ "POST", "/api/v2/what-if",
 	  "{\"since\":\"1h\",\"until\":\"2099-01-02T03:04:05Z\",\"add_workers\":1,\"like\":\"w\",\"without\":[\"w\"],"
 	  "\"weights\":{\"default\":2},\"policy\":\"pack\"}",
@@ -123,7 +124,7 @@ static const struct step {
 	{ "GET", TASKS "/12", NULL, 200 },
 	{ "GET", TASKS "/12/explain", NULL, 200 },
 	{ "GET", TASKS "?state=delayed&queue=q&name=n&label=l&group=g&after=1&limit=9", NULL, 200 },
-	{ "GET", TASKS "?cause=exit&worker=w&owner=o&since=2h&until=1h&order=newest", NULL, 200 },
+	{ "GET", TASKS "?cause=exit&worker=w&owner=o&parent=1&ancestor=1&since=2h&until=1h&order=newest", NULL, 200 },
 	{ "GET", TASKS "?search=s&key=k&depends_on=7&ids=8,9&warnings=yes&error=e&arg=a&fingerprint=0123456789ab", NULL,
 	  200 },
 	{ "GET", TASKS "/9/explain", NULL, 200 },
@@ -334,6 +335,9 @@ static const char *const but[] = {
 	"POST /api/v2/cells 200", /* these need a second cell; see story/cell_admin */
 	"POST /api/v2/cells/{name}/remove 200",
 	"POST /api/v2/queues/{name}/cells 200",
+	"Task.parent", /* these three: see story/cli_tree and story/cell_tree */
+	"Task.descendants_partial",
+	"ManyDone.descendants_partial",
 	"Error.cell",
 	"NewCell.url",
 	"NewCell.token",
