@@ -274,7 +274,7 @@ struct dtss_task_spec {
 	uint64_t checked_shell;
 	/* 1: the agent kills the command's background processes after a success, with a warning, instead of waiting for them. */
 	uint64_t kills_background;
-	/* Set by the scheduler on a child of a durable job: the root and the nearest 15 ancestors, as in "3,17,40". The parent
+	/* Set by the scheduler on an attached job: the root and up to 15 more ancestors, as in "3,17,40". The parent
 	 * is last, and each ID is that of the job's first try. NULL: none */
 	const char *ancestors;
 };

@@ -78,6 +78,10 @@ def define(q):
         return [dtss.receive("item") for _ in range(count)]
 
     @durable
+    def delegate():
+        return collect.submit(1).result()
+
+    @durable
     def typed():
         try:
             dtss.receive("review", Review)

@@ -9,6 +9,7 @@ import threading
 
 from harness import BUILD, SOURCE, until
 from harness.durable import start_run
+from harness.tree import submit_children
 from test_schedules import add
 
 TABLE = (SOURCE / "include/dtss/reason.h").read_text().partition("#define DTSS_ERROR_REASON_MAP")[0]
@@ -101,6 +102,10 @@ def submit_all(cluster):
         durable = start_run(cluster.scheduler, tags=["by-hand"])
         durable.suspend("wait", **wait)
         ids[code] = durable.id
+    parent = start_run(cluster.scheduler, tags=["by-hand"])
+    [ids["parent_cancelled"]] = submit_children(parent, "child")
+    parent.suspend("wait", timeout_ms=HOUR)
+    cluster.api("POST", f"tasks/{parent.id}/cancel")
 
     def fire(name, *tasks, state="succeeded"):
         add(cluster, name, tasks=[task if "after_run" in task else {**COMMAND, **task} for task in tasks])

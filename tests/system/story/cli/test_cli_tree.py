@@ -5,7 +5,7 @@ import re
 
 import pytest
 
-from harness import Scheduler, has, same, until
+from harness import BUILD, Scheduler, has, same, until
 from harness.durable import Run, start_run
 from harness.tree import Pipeline, submit_children, write_log
 
@@ -211,3 +211,26 @@ def test_a_reader_is_told_why_it_gets_no_log_and_sees_the_rest():
         out, err = s.spawn(*command, token=reader).finish()
         assert out and "private" not in out and "denied" not in err, (command, out, err)
     same(s.call("/failures", token=reader)["count"], 1)
+
+
+def test_a_cancellation_reaches_what_a_command_has_submitted():
+    s = Scheduler()
+    s.agent("a")
+    root = start_run(s, "publish", tags=["by-hand"])
+    script = " && ".join(f"{BUILD}/dtss submit --hold --name {name} {option} -- true"
+                         for name, option in (("attached", ""), ("detached", "--detach")))
+    command = s.call("/tasks", {"argv": ["sh", "-c", script], "env": {"DTSS_URL": s.url}},
+                     headers={"Dtss-Lease": root.lease, "Dtss-Durable": "1"})["id"]
+    s.wait_state(command, "succeeded")
+    root.post("complete")
+    s.wait_state(root.id, "succeeded")
+    [attached], [detached] = listed(s, "name=attached"), listed(s, "name=detached")
+    s.dtss("cancel", root.id)
+    same([s.call(f"/tasks/{task}")["reason"] for task in (root.id, attached, detached)],
+         ["succeeded", "parent_cancelled", "held"])
+    has(s.dtss("why", attached), f"together with job {root.id}")
+    has(s.dtss("cancel", root.id, status=1), "succeeded")
+    s.dtss("retry", "--ancestor", root.id, "--state", "cancelled")
+    same(len(listed(s, f"ancestor={root.id}&state=held")), 1)
+    same([s.probe("/tasks", {"argv": ["true"]}, headers=headers)[0]
+          for headers in ({"Dtss-Durable": "1"}, {"Dtss-Lease": root.lease, "Dtss-Durable": "yes"})], [400, 400])
