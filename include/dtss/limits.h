@@ -150,6 +150,7 @@
 #define DTSS_LOG_STREAM_MAX 16777216                     /* live bytes of one stream of one attempt */
 #define DTSS_EMIT_LEN_MAX 65536                          /* the JSON of one emitted value */
 #define DTSS_VALUES_WAIT_MS_MAX 30000                    /* how long one request waits for emitted values */
+#define DTSS_VALUES_READERS_MAX 10000                    /* requests that wait for them on one scheduler */
 #define DTSS_LOG_TAIL_MAX 65536                          /* kept from the end beyond that */
 #define DTSS_LOG_NOTICE_MAX 256                          /* the sentence between the two */
 #define DTSS_RESULT_LEN_MAX 2097152                      /* the result of an attempt */

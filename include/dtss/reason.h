@@ -155,7 +155,8 @@
 	X(DTSS_WARNING_VALUE_CHANGED, 351, "value_changed", "a value was changed or not converted")                    \
 	X(DTSS_WARNING_MANY_SUSPENSIONS, 352, "many_suspensions", "it has been suspended very often")                  \
 	X(DTSS_WARNING_UNREPLAYED_STEPS, 353, "unreplayed_steps", "it ended without reaching some recorded steps")     \
-	X(DTSS_WARNING_LOST_VALUES, 354, "lost_values", "some of its emitted values were not stored")
+	X(DTSS_WARNING_LOST_VALUES, 354, "lost_values", "some of its emitted values were not stored")                  \
+	X(DTSS_WARNING_DROPPED_LOGS, 355, "dropped_logs", "a part of its log was not stored")
 
 /* An error without a specific reason has a general one. For DTSS_E_BUSY, the code is "BUSY" and the wording dtss_strerror(). */
 #define DTSS_REASON_OF_ERROR(error) ((uint32_t)(1000 - (error)))

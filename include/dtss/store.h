@@ -225,6 +225,8 @@ enum dtss_log_stream {
 };
 /* An append to this stream replaces the attempt's progress; see dtss_node_progress(3). It never reaches a store. */
 #define DTSS_LOG_PROGRESS 9
+/* An append to this stream goes to stderr, even if the job's log is being dropped. It is for the text of a failure. */
+#define DTSS_LOG_FAILURE 11
 
 enum dtss_task_order { DTSS_ORDER_OLDEST = 0, DTSS_ORDER_NEWEST = 1 /* first */ };
 

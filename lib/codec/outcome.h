@@ -28,6 +28,20 @@ static inline int outcome_is_outage(uint32_t circumstance)
 	return circumstance == DTSS_CIRCUMSTANCE_TRANSIENT || circumstance == DTSS_CIRCUMSTANCE_STORAGE;
 }
 
+/* Returns 1 for a snooze or a suspension. */
+static inline int outcome_is_pause(uint32_t cause, uint32_t circumstance)
+{
+	return cause == DTSS_CAUSE_RELEASED &&
+	       (circumstance == DTSS_CIRCUMSTANCE_DELAY || circumstance == DTSS_CIRCUMSTANCE_SUSPENDED ||
+		circumstance == DTSS_CIRCUMSTANCE_CONTINUED);
+}
+
+/* Returns 1 if the worker has given an attempt back without starting it. A lost attempt may have run unreported. */
+static inline int outcome_is_unstarted(uint32_t cause, int64_t started_ns)
+{
+	return started_ns == 0 && (cause == DTSS_CAUSE_RELEASED || cause == DTSS_CAUSE_REJECTED);
+}
+
 /* Returns 1 if the outcome has neither an errno nor a circumstance. */
 static inline int outcome_is_plain(const struct dtss_typed_outcome *o)
 {

@@ -77,12 +77,15 @@ struct record_timeout {
 	uint64_t longest_ms; /* the longest limit that the attempt has had; DTSS_NEVER: it once had none */
 };
 
+/* The streams in which each run counts its offsets from 0. */
+enum record_output { RECORD_STDOUT, RECORD_STDERR, RECORD_VALUES, RECORD_OUTPUTS };
+
 /* The state of a task's streams; see core/task/streams.c. The last two describe its last attempt. */
 struct record_streams {
 	uint32_t has_new_steps; /* 1: it has steps or waits that only a worker of release 0.10 understands. */
 	uint32_t keeps_attempt; /* 1: the next attempt must not overwrite the record of this one. */
-	/* For stdout and stderr: 1 plus the offset of the attempt's output in the stream that it continues, or 0 if it has none. */
-	uint32_t output_at[2];
+	/* 1 plus the offset of the attempt's output in each stream that it continues, or 0 if it has none. */
+	uint32_t output_at[RECORD_OUTPUTS];
 };
 
 /* What a TASK record says beyond struct dtss_task_record, which cannot grow: how retries and skips link tasks, and whether it has
@@ -143,6 +146,8 @@ enum record_flow {
 	FLOW_GROUP_UNSUCCESSFUL = 1024, /* It was skipped, because a task of its awaited group did not succeed. */
 	FLOW_INDEX_CANCELLED = 2048,    /* Its failure is not allowed after all, because an index was cancelled. */
 	FLOW_MANY_SUSPENSIONS = 8192,   /* It has that warning. */
+	FLOW_DROPPED_LOGS = 16384,      /* Likewise. */
+	FLOW_RESUMES = 32768,           /* The last run that started before its last attempt ended by a suspension. */
 	FLOW_VERDICT = 65536            /* This is multiplied by the enum flow_verdict that has ended the task. */
 };
 
@@ -184,7 +189,7 @@ static inline int record_may_warn(const struct record_links *links)
 #define RECORD_PRIORITY (RECORD_FLOW + 2)
 #define RECORD_TIMEOUT (RECORD_PRIORITY + 1)
 #define RECORD_OUTPUT (RECORD_TIMEOUT + 3)
-#define RECORD_CANCELLED_WITH (RECORD_OUTPUT + 2)
+#define RECORD_CANCELLED_WITH (RECORD_OUTPUT + RECORD_OUTPUTS)
 #define RECORD_NUMBERS (RECORD_CANCELLED_WITH + 1)
 #define RECORD_TASK_VALUE 59 /* bytes of a TASK's value, behind its id; then come the links */
 
@@ -232,8 +237,8 @@ static inline struct record_links record_links_of(const uint64_t *values, uint32
 	links.timeout.longest_ms = values[RECORD_TIMEOUT + 2];
 	links.streams.has_new_steps = (news & TASK_NEWS_NEW_STEPS) != 0;
 	links.streams.keeps_attempt = (news & TASK_NEWS_KEEPS_ATTEMPT) != 0;
-	links.streams.output_at[0] = (uint32_t)values[RECORD_OUTPUT];
-	links.streams.output_at[1] = (uint32_t)values[RECORD_OUTPUT + 1];
+	for (size_t i = 0; i < RECORD_OUTPUTS; i++)
+		links.streams.output_at[i] = (uint32_t)values[RECORD_OUTPUT + i];
 	links.has_children = (news & TASK_NEWS_CHILDREN) != 0;
 	links.cancelled_with = values[RECORD_CANCELLED_WITH];
 	links.hold = news & (TASK_NEWS_HELD | TASK_NEWS_RELEASED);

@@ -190,9 +190,11 @@ size_t record_encode(const struct dtss_record_body *body, void *buf, size_t cap)
 
 static uint32_t record_streams_news(const struct record_streams *streams)
 {
+	const uint32_t *at = streams->output_at;
+
 	return (streams->has_new_steps ? TASK_NEWS_NEW_STEPS : 0) |
 	       (streams->keeps_attempt ? TASK_NEWS_KEEPS_ATTEMPT : 0) |
-	       (streams->output_at[0] || streams->output_at[1] ? TASK_NEWS_OUTPUT : 0);
+	       (at[RECORD_STDOUT] || at[RECORD_STDERR] || at[RECORD_VALUES] ? TASK_NEWS_OUTPUT : 0);
 }
 
 static void record_put_links(struct wire_out *out, const struct record_links *links)
@@ -244,10 +246,8 @@ static void record_put_links(struct wire_out *out, const struct record_links *li
 		wire_put64(out, links->timeout.granted_ms);
 		wire_put64(out, links->timeout.longest_ms);
 	}
-	if (news & TASK_NEWS_OUTPUT) {
-		wire_put64(out, links->streams.output_at[0]);
-		wire_put64(out, links->streams.output_at[1]);
-	}
+	for (i = 0; news & TASK_NEWS_OUTPUT && i < RECORD_OUTPUTS; i++)
+		wire_put64(out, links->streams.output_at[i]);
 	if (links->cancelled_with)
 		wire_put64(out, links->cancelled_with);
 }

@@ -95,13 +95,14 @@
 	X(TRACE_ANNOUNCED, 60, "announced")                                                                            \
 	X(TRACE_CASCADE_END, 61, "cascade_end")                                                                        \
 	X(TRACE_PARENT, 62, "parent")                                                                                  \
-	X(TRACE_CANCEL_WITH, 63, "cancel_with")
+	X(TRACE_CANCEL_WITH, 63, "cancel_with")                                                                        \
+	X(TRACE_DROPPED_LOGS, 64, "dropped_logs")
 
 enum trace_kind {
 #define TRACE_KIND_ENUM(name, value, text) name = value,
 	TRACE_KIND_MAP(TRACE_KIND_ENUM)
 #undef TRACE_KIND_ENUM
-		TRACE_KINDS = 64,
+		TRACE_KINDS = 65,
 	TRACE_NEWS = TRACE_STANDSTILL /* from this one on the first release knew none */
 };
 

@@ -136,7 +136,7 @@ enum task_news {
 	TASK_NEWS_TIMEOUT = 33554432,   /* three numbers, after priority */
 	TASK_NEWS_NEW_STEPS = 67108864, /* a flag without a field, like the next one */
 	TASK_NEWS_KEEPS_ATTEMPT = 134217728,
-	TASK_NEWS_OUTPUT = 268435456,         /* two numbers, after those of the timeout */
+	TASK_NEWS_OUTPUT = 268435456,         /* three numbers, after those of the timeout */
 	TASK_NEWS_CHILDREN = 536870912,       /* a flag without a field */
 	TASK_NEWS_CANCELLED_WITH = 1073741824 /* one number, after those of the output */
 };

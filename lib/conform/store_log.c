@@ -29,6 +29,12 @@ static struct dtss_log_chunk content(struct conform *c, uint64_t fence, uint32_t
 	return (struct dtss_log_chunk){ fence, stream, 0, 0, pattern(c, len, (size_t)fence * 10 + stream), len };
 }
 
+/* The number of DTSS_LOG_PROGRESS never reaches a store. */
+static uint32_t next_stream(uint32_t stream)
+{
+	return stream == DTSS_LOG_STEPS ? DTSS_LOG_VALUES : stream + 1;
+}
+
 /* Tasks 1 and 2 write these streams, in their first and second attempt, and then finish. */
 static void commit_streams(struct conform *c, uint32_t first, uint32_t last)
 {
@@ -36,7 +42,7 @@ static void commit_streams(struct conform *c, uint32_t first, uint32_t last)
 	conform_put_whole(c, 2, DTSS_TASK_RUNNING);
 	conform_commit(c);
 	for (uint64_t fence = 11; fence <= 22; fence += 11) {
-		for (uint32_t stream = first; stream <= last; stream++) {
+		for (uint32_t stream = first; stream <= last; stream = next_stream(stream)) {
 			const struct dtss_log_chunk chunk = content(c, fence, stream);
 
 			conform_append(c, chunk, DTSS_OK, chunk.len);
@@ -48,7 +54,7 @@ static void commit_streams(struct conform *c, uint32_t first, uint32_t last)
 
 static void expect_streams(struct conform *c, uint32_t first, uint32_t last)
 {
-	for (uint32_t stream = first; stream <= last; stream++) {
+	for (uint32_t stream = first; stream <= last; stream = next_stream(stream)) {
 		conform_expect_bytes(c, content(c, 11, stream));
 		conform_expect_bytes(c, content(c, 22, stream));
 		conform_expect_bytes(c, (struct dtss_log_chunk){ .fence = 12, .stream = stream });
@@ -80,8 +86,8 @@ static void check_large_chunk(struct conform *c, uint32_t stream, size_t len)
 
 static void case_results(struct conform *c)
 {
-	commit_streams(c, DTSS_LOG_RESULT, DTSS_LOG_STEPS);
-	expect_streams(c, DTSS_LOG_RESULT, DTSS_LOG_STEPS);
+	commit_streams(c, DTSS_LOG_RESULT, DTSS_LOG_VALUES);
+	expect_streams(c, DTSS_LOG_RESULT, DTSS_LOG_VALUES);
 	check_large_chunk(c, DTSS_LOG_RESULT, DTSS_RESULT_CHUNK_MAX);
 }
 
@@ -92,9 +98,9 @@ static void case_steps(struct conform *c)
 
 static void case_reopen(struct conform *c)
 {
-	commit_streams(c, DTSS_LOG_STDOUT, DTSS_LOG_STEPS);
+	commit_streams(c, DTSS_LOG_STDOUT, DTSS_LOG_VALUES);
 	conform_reopen(c);
-	expect_streams(c, DTSS_LOG_STDOUT, DTSS_LOG_STEPS);
+	expect_streams(c, DTSS_LOG_STDOUT, DTSS_LOG_VALUES);
 }
 
 /* The last one names a task's input. */
@@ -189,7 +195,7 @@ static void expect_removal(struct conform *c, uint64_t fence)
 
 	conform_put_task(c, fence / 10, DTSS_TASK_SUCCEEDED, DTSS_RECORD_DELETE | DTSS_RECORD_DONE);
 	conform_commit(c);
-	for (uint32_t stream = DTSS_LOG_STDOUT; stream <= DTSS_LOG_STEPS; stream++) {
+	for (uint32_t stream = DTSS_LOG_STDOUT; stream <= DTSS_LOG_VALUES; stream = next_stream(stream)) {
 		while (conform_read(c, (struct dtss_log_chunk){ .fence = fence, .stream = stream, .len = 1 }) > 0) {
 			conform_check(c, commits++ < REMOVAL_COMMITS_MAX,
 				      "a removed task's stream is still there after 20 commits");
@@ -200,9 +206,9 @@ static void expect_removal(struct conform *c, uint64_t fence)
 
 static void case_remove(struct conform *c)
 {
-	commit_streams(c, DTSS_LOG_STDOUT, DTSS_LOG_STEPS);
+	commit_streams(c, DTSS_LOG_STDOUT, DTSS_LOG_VALUES);
 	expect_removal(c, 22);
-	for (uint32_t stream = DTSS_LOG_STDOUT; stream <= DTSS_LOG_STEPS; stream++)
+	for (uint32_t stream = DTSS_LOG_STDOUT; stream <= DTSS_LOG_VALUES; stream = next_stream(stream))
 		conform_expect_bytes(c, content(c, 11, stream));
 	expect_removal(c, 11); /* This attempt is not the last of its task. */
 }

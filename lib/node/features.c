@@ -179,6 +179,7 @@ static void features_unload(struct dtss_node *n)
 	node_needed_forget(n);
 	n->guests->knows_declarers = 0;
 	node_pending_forget(n);
+	node_values_wake_all(n);
 	(void)WITH_ACCESS(node_audit_forget(n));
 }
 
@@ -206,6 +207,7 @@ static int features_work(struct dtss_node *n, struct dtss_time now)
 	more |= n->server != NULL && n->server->settle_declared(n, now);
 	more |= node_runs_work(n, now);
 	more |= node_pending_work(n, now);
+	more |= node_values_work(n, now);
 	more |= node_cascades_expire(n, now);
 	more |= WITH_CELLS(node_cells_round(n, now));
 	return node_needed(n, now) || more;
@@ -238,6 +240,7 @@ static const char *features_token(struct dtss_node *n, const struct dtss_message
 static void features_event(struct dtss_node *n, const struct dtss_event *event)
 {
 	names_note(n, event);
+	node_values_wake(n, event->task);
 	if (event->type == DTSS_EVENT_WORKER && event->to != DTSS_WORKER_ONLINE)
 		n->guests->may_have_departures = 1;
 }
@@ -263,7 +266,7 @@ static uint64_t features_due_ns(const struct dtss_node *n)
 				DTSS_NEVER :
 				node_earlier(node_retention_next_ns(n), node_prune_next_ns(n));
 
-	next = node_earlier(next, node_parked_next_ns(n));
+	next = node_earlier(next, node_earlier(node_parked_next_ns(n), node_values_next_ns(n)));
 	for (const struct node_request *r = n->guests->watchers.head; r != NULL; r = r->next)
 		if (r->answer.type == DTSS_REQUEST_LOG_READ) /* See node_guest_await(). */
 			next = node_earlier(next, OP_LOG(r).deadline_ns);
@@ -348,6 +351,8 @@ void node_features_stop(struct dtss_node *n)
 	node_queue_drop(n, &n->ops->runs.removals);
 	node_drop_requests(n);
 	node_queue_drop(n, &n->ops->bulk);
+	node_queue_drop(n, &n->ops->values.waiting);
+	node_queue_drop(n, &n->ops->values.woken);
 	node_queue_drop(n, &n->guests->watchers);
 	for (struct dtss_guest *guest = n->guests->list; guest != NULL; guest = guest->next)
 		node_queue_drop(n, &guest->idle_watches);

@@ -197,7 +197,7 @@ int rig_finish(struct rig *r, uint64_t fence, const struct dtss_outcome *outcome
 
 void rig_heartbeat(struct rig *r)
 {
-	static const char *const releases[] = { DTSS_TAG_RELEASE_2, DTSS_TAG_RELEASE "10" };
+	static const char *const releases[] = { DTSS_TAG_RELEASE_2, DTSS_TAG_RELEASE "10", "dtss:leases" };
 	struct dtss_message message;
 	struct dtss_heartbeat *hb = &message.u.heartbeat.heartbeat;
 

@@ -28,7 +28,7 @@ struct rig {
 	/* agent "w" */
 	uint64_t number;
 	uint64_t fence_seen;
-	int knows;      /* 1: it has the tag of release 0.2; 2: also that of release 0.10 */
+	int knows;      /* 1: it has the tag of release 0.2; 2: also that of release 0.10; 3: it takes leases too */
 	uint32_t slots; /* 0 at the beginning: it is given nothing */
 	struct dtss_held held[8];
 	size_t held_count;

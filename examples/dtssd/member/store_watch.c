@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <dtss/private/losses.h>
 #include "common/clock.h"
 #include "common/log.h"
 #include "common/os/libc.h"
@@ -43,6 +44,17 @@ static void watch_pruning(struct store_watch *w, struct dtss_node *node, const s
 		w->pruning = 1;
 		w->pruning_log_ns = now_ns + OUTAGE_LOG_MS * NS_PER_MS;
 	}
+}
+
+static void watch_logs(struct store_watch *w, struct dtss_node *node, const struct dtss_store_info *info)
+{
+	if (w->drops_logs || dtss_private_losses(node)->logs == 0)
+		return;
+	log_line(LOG_WARNING,
+		 "the logs of jobs are dropped while the store is more than half full; such jobs have the warning "
+		 "dropped_logs; keep fewer finished tasks, or raise %s",
+		 store_limit_name(node, info));
+	w->drops_logs = 1;
 }
 
 static void watch_full(struct store_watch *w, struct dtss_node *node, const struct dtss_store_info *info,
@@ -115,6 +127,7 @@ void store_watch_update(struct store_watch *w, struct dtss_node *node, const str
 	if (info->bytes_max == 0) /* Only Redis and Raft have a limit, and none of this applies to other stores. */
 		return;
 	watch_pruning(w, node, info, leading, now_ns);
+	watch_logs(w, node, info);
 	watch_full(w, node, info, now_ns);
 	watch_durability(w, info);
 	watch_ahead(w, now_ns);

@@ -17,6 +17,7 @@ struct store_watch {
 	uint64_t full_log_ns; /* the earliest time of the next such line */
 	int pruning;          /* the store is above the mark, and that was logged */
 	uint64_t pruning_log_ns;
+	int drops_logs; /* the logs of jobs have been dropped, and that was logged */
 
 	int was_persistent;             /* the durability class has been above D0 */
 	const char *durability_warning; /* NULL: it still is, or never was */

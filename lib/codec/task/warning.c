@@ -61,6 +61,9 @@ static const struct warning_wording {
 	{ DTSS_WARNING_MANY_SUSPENSIONS, DTSS_SUBJECT_TASK,
 	  "has been suspended 1000 times, and each run replays all of its steps; let an endless loop submit a successor and end",
 	  "" },
+	{ DTSS_WARNING_DROPPED_LOGS, DTSS_SUBJECT_TASK,
+	  "has an incomplete log, because the store is too near its size limit or the log has reached 16 MiB; raise store_bytes_max, keep fewer finished jobs, or log less",
+	  "" },
 
 	{ DTSS_WARNING_REPEATED_STEP, DTSS_SUBJECT_ATTEMPT,
 	  "called step \"@\" again and got the first call's result; give each call its own name", "NAME" },

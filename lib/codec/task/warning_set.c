@@ -36,5 +36,7 @@ uint64_t warnings_of_task(const struct dtss_task_view *task, const struct record
 	}
 	if (links->flow & FLOW_MANY_SUSPENSIONS)
 		set |= DTSS_WARNING_BIT(DTSS_WARNING_MANY_SUSPENSIONS) & ~task->spec->allow;
+	if (links->flow & FLOW_DROPPED_LOGS)
+		set |= DTSS_WARNING_BIT(DTSS_WARNING_DROPPED_LOGS) & ~task->spec->allow;
 	return set | warnings_of_flow(task->state, task->spec, links);
 }

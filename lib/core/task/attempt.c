@@ -169,8 +169,10 @@ void attempt_grant(struct dtss_sched *s, struct dtss_time now, struct task *t, s
 	if (task_limited(t))
 		limit_charge(s, now, t);
 	wall_note(s, now, t);
-	if (t->attempt_count)
+	if (t->attempt_count) {
+		streams_note_last_run(t);
 		attempt_overwrite(s, t);
+	}
 	a = &r->at[t->attempt_count];
 	memset(a, 0, sizeof *a);
 	a->fence = ++s->meta.fence; /* S6 */

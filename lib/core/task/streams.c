@@ -9,7 +9,7 @@
 
 /*
  * Stores find streams by the fencing token in an attempt's record, so a record with streams must stay. A task that snoozes or
- * suspends thousands of times therefore keeps all its steps and output under the token of its first such attempt, the anchor:
+ * suspends thousands of times therefore keeps its steps, log and values under the token of its first such attempt, the anchor:
  *
  *      attempt 1: CONTINUED      the anchor, with the streams
  *      attempt 2: the latest run; each further run overwrites this record
@@ -18,8 +18,6 @@
  * Only a snooze or a suspension is continued. After any other outcome, the old worker may still be writing.
  */
 
-/* Beyond this, the next run starts new streams, so that the limit of a stream does not cost it its output. */
-#define STREAMS_OUTPUT_MAX (DTSS_LOG_STREAM_MAX / 2)
 #define STREAMS_RELEASE 10
 
 /* Returns 1 if the attempt at this index continues the one before it. */
@@ -51,13 +49,14 @@ static int streams_can_continue(const struct task *t)
 
 /*
  * Every release of an HTTP lease claims to have stored data, so that a repeated request finds its attempt. Such a job keeps an
- * attempt for each snooze, which its handler may count, unless it has waited or has records in the new format.
+ * attempt for each snooze, which its handler may count, unless it has waited, has records in the new format, or has logged.
  */
-static int streams_worker_continues(const struct task *t)
+static int streams_counts_snoozes(const struct task *t)
 {
-	const struct worker *w = task_live(t)->worker;
+	const struct record_streams *streams = &task_kin(t)->links.streams;
 
-	return w->has_release_10 && (!w->takes_leases || task_kin(t)->links.streams.has_new_steps);
+	return task_live(t)->worker->takes_leases && !streams->has_new_steps && !streams->keeps_attempt &&
+	       !streams_is_continuation(t, t->attempt_count - 1u);
 }
 
 static int streams_gate_is_open(const struct dtss_sched *s)
@@ -77,6 +76,17 @@ int streams_allow_overwrite(const struct task *t)
 	return !streams_has_paused_with_data(&t->tries->at[t->attempt_count - 1]);
 }
 
+void streams_note_last_run(struct task *t)
+{
+	const struct attempt *a = &t->tries->at[t->attempt_count - 1];
+
+	if (t->kin == NULL || outcome_is_unstarted(a->cause, a->started_ns))
+		return;
+	t->kin->links.flow &= ~(uint64_t)FLOW_RESUMES;
+	if (snooze_was_last(t) && attempt_circumstance(a) == DTSS_CIRCUMSTANCE_SUSPENDED)
+		t->kin->links.flow |= FLOW_RESUMES;
+}
+
 void streams_grant(struct dtss_sched *s, struct task *t)
 {
 	static const struct dtss_typed_outcome snooze = { .circumstance = DTSS_CIRCUMSTANCE_DELAY, .has_stored = 1 };
@@ -86,11 +96,12 @@ void streams_grant(struct dtss_sched *s, struct task *t)
 
 	if (t->kin == NULL || t->attempt_count < 2)
 		return;
+	continues = task_live(t)->worker->has_release_10 && !streams_counts_snoozes(t);
 	t->kin->links.streams = (struct record_streams){ .has_new_steps = t->kin->links.streams.has_new_steps };
 	before = &t->tries->at[index];
 	if (!streams_has_paused_with_data(before))
 		return;
-	continues = streams_worker_continues(t) && !streams_is_continuation(t, index) && streams_can_continue(t) &&
+	continues = continues && !streams_is_continuation(t, index) && streams_can_continue(t) &&
 		    streams_gate_is_open(s);
 	if (continues == streams_is_continuation(t, index + 1))
 		return;
@@ -105,6 +116,8 @@ uint32_t streams_history(const struct dtss_sched *s, const struct task *t)
 {
 	if (!sched_since(s, RULES_0_10) || !task_live(t)->worker->has_release_10)
 		return DTSS_HISTORY_COPY;
+	if (flow_of(t) & FLOW_RESUMES)
+		return DTSS_HISTORY_RESUMED;
 	return t->attempt_count == 1 && task_kin(t)->retry_of == 0 ? DTSS_HISTORY_NONE : DTSS_HISTORY_CONTINUED;
 }
 
@@ -158,12 +171,16 @@ int streams_get(const struct dtss_sched *s, dtss_task_id id, uint64_t fence, str
 	if (a == NULL || a->fence != fence)
 		return 0;
 	links = &task_kin(t)->links;
-	*ret_view = (struct streams_view){ .fence = fence, .has_new_steps = links->streams.has_new_steps != 0 };
-	ret_view->has_resumed = links->snoozes > 0 && a->worker->has_release_10 && streams_can_continue(t);
+	*ret_view = (struct streams_view){ .fence = fence,
+					   .attempt = t->attempt_count,
+					   .has_started = a->started_ns != 0,
+					   .has_new_steps = links->streams.has_new_steps != 0,
+					   .has_job_log = a->worker->has_release_10 && streams_can_continue(t),
+					   .counts_snoozes = streams_counts_snoozes(t) };
 	if (!streams_is_continuation(t, t->attempt_count - 1u))
 		return 1;
 	ret_view->fence = t->tries->at[t->attempt_count - 2].fence;
-	for (size_t i = 0; i < 2; i++)
+	for (size_t i = 0; i < RECORD_OUTPUTS; i++)
 		ret_view->output_at[i] = links->streams.output_at[i] > 0 ? links->streams.output_at[i] - 1 :
 									   STREAMS_UNPLACED;
 	return 1;
@@ -211,15 +228,26 @@ int streams_keep_attempt(struct dtss_sched *s, struct dtss_time now, dtss_task_i
 	return 0;
 }
 
+int streams_note_dropped_logs(struct dtss_sched *s, struct dtss_time now, dtss_task_id id)
+{
+	struct task *t;
+	const int error = streams_prepare(s, id, &t);
+
+	if (error || flow_of(t) & FLOW_DROPPED_LOGS)
+		return error;
+	t->kin->links.flow |= FLOW_DROPPED_LOGS;
+	streams_store(s, now, t);
+	return 0;
+}
+
 int streams_place_output(struct dtss_sched *s, struct dtss_time now, dtss_task_id id, uint32_t index, uint32_t offset)
 {
 	struct task *t;
-	const int error = index < 2 && offset < UINT32_MAX ? streams_prepare(s, id, &t) : DTSS_E_STATE;
+	const int error = index < RECORD_OUTPUTS && offset < UINT32_MAX ? streams_prepare(s, id, &t) : DTSS_E_STATE;
 
 	if (error)
 		return error;
 	t->kin->links.streams.output_at[index] = offset + 1;
-	t->kin->links.streams.keeps_attempt |= offset > STREAMS_OUTPUT_MAX;
 	streams_store(s, now, t);
 	return 0;
 }

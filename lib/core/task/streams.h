@@ -3,6 +3,7 @@
 #define DTSS_CORE_STREAMS_H
 
 #include <dtss/sched.h>
+#include "codec/record.h"
 
 /* Decides where the steps and the output of an attempt are stored, and which workers can read the steps. */
 struct task;
@@ -22,16 +23,21 @@ const char *streams_release_tag(const struct task *t, const struct dtss_task_spe
 uint32_t streams_history(const struct dtss_sched *s, const struct task *t);
 /* Returns 1 if the task's last attempt has snoozed or suspended, and no stream is stored under its own fencing token. */
 int streams_allow_overwrite(const struct task *t);
+/* Remembers how the task's last attempt has ended. Call it before the next attempt is granted, which may overwrite that one. */
+void streams_note_last_run(struct task *t);
 /* Decides whether the attempt that was just granted continues the streams of the one before it. It may mark that one's record. */
 void streams_grant(struct dtss_sched *s, struct task *t);
 
 /* ---- for the driver ---- */
 
 struct streams_view {
-	uint64_t fence;        /* under which the attempt's steps, stdout and stderr are stored */
-	uint64_t output_at[2]; /* the offsets of its stdout and stderr in those streams, or STREAMS_UNPLACED */
-	int has_new_steps;     /* 1: streams_note_new_steps() is not needed any more. */
-	int has_resumed;       /* 1: the task has snoozed, and its attempts could continue their streams. */
+	uint64_t fence;                     /* under which the attempt's steps, stdout, stderr and values are stored */
+	uint64_t output_at[RECORD_OUTPUTS]; /* the offsets of its own data in the last three, or STREAMS_UNPLACED */
+	uint32_t attempt;
+	int has_started;    /* 1: its start has been reported. */
+	int has_new_steps;  /* 1: streams_note_new_steps() is not needed any more. */
+	int has_job_log;    /* 1: its stdout and stderr are a handler's log, and its worker knows DTSS_LOG_FAILURE. */
+	int counts_snoozes; /* 1: the next run continues its streams only after streams_keep_attempt(). */
 };
 
 #define STREAMS_UNPLACED UINT64_MAX /* The driver must find the stream's end, and call streams_place_output(). */
@@ -39,12 +45,14 @@ struct streams_view {
 /* Returns 1 and fills in the view if that attempt is live, and otherwise 0. */
 int streams_get(const struct dtss_sched *s, dtss_task_id id, uint64_t fence, struct streams_view *ret_view);
 
-/* These three concern the live attempt. An error changes nothing: DTSS_E_STATE, DTSS_E_NOMEM. */
+/* These four concern the live attempt. An error changes nothing: DTSS_E_STATE, DTSS_E_NOMEM. */
 /* The attempt stores steps that a worker of release 0.9 cannot read. */
 int streams_note_new_steps(struct dtss_sched *s, struct dtss_time now, dtss_task_id id);
-/* The attempt continues another one, but stores other data, such as a result, under its own fencing token, so its record must stay. */
+/* The attempt stores data under its own fencing token, so its record must stay, even if it continues another attempt. */
 int streams_keep_attempt(struct dtss_sched *s, struct dtss_time now, dtss_task_id id);
-/* The attempt's output starts at this offset of the stream that it continues. The index is 0 for stdout, and 1 for stderr. */
+/* A part of the attempt's log was not stored, so the task gets a warning. */
+int streams_note_dropped_logs(struct dtss_sched *s, struct dtss_time now, dtss_task_id id);
+/* The attempt's output starts at this offset of the stream that it continues. The index is an enum record_output. */
 int streams_place_output(struct dtss_sched *s, struct dtss_time now, dtss_task_id id, uint32_t index, uint32_t offset);
 
 #endif

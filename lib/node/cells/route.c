@@ -50,9 +50,16 @@ static int route_task(struct dtss_node *n, struct dtss_time now, struct node_req
 static int route_values(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 			const struct dtss_request *request)
 {
+	struct dtss_request forwarded = *request;
+	struct dtss_values_read read;
 	struct dtss_problem problem;
 
-	return request_check_values(request, &problem) == 0 && route_id(n, now, r, request, request->u.values->task);
+	if (request_check_values(request, &problem) < 0)
+		return 0;
+	(void)size_import(&read, sizeof read, request->u.values);
+	read.wait_ms = node_values_wait_ms(r, read.wait_ms);
+	forwarded.u.values = &read;
+	return route_id(n, now, r, &forwarded, read.task);
 }
 
 static int route_wait(struct dtss_node *n, struct dtss_time now, struct node_request *r,

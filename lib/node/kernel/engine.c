@@ -148,6 +148,11 @@ int node_engine_keep_attempt(struct dtss_node *n, struct dtss_time now, dtss_tas
 	return engine_number(n, TRACE_KEEP_ATTEMPT, now, streams_keep_attempt(n->sched, now, id), id.v);
 }
 
+int node_engine_dropped_logs(struct dtss_node *n, struct dtss_time now, dtss_task_id id)
+{
+	return engine_number(n, TRACE_DROPPED_LOGS, now, streams_note_dropped_logs(n->sched, now, id), id.v);
+}
+
 int node_engine_output_at(struct dtss_node *n, struct dtss_time now, dtss_task_id id, uint32_t index, uint32_t offset)
 {
 	const int rc = streams_place_output(n->sched, now, id, index, offset);

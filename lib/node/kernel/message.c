@@ -4,6 +4,7 @@
 #include "codec/outcome.h"
 #include "codec/spec_flow.h"
 #include "core/driver.h"
+#include "node/kernel/cluster/gate.h"
 #include "node/kernel/node.h"
 #include "node/kernel/older.h"
 #include "store/contract.h"
@@ -62,6 +63,21 @@ static int message_report_throttled(struct dtss_node *n, struct dtss_time now, s
 	return node_engine_report(n, now, &report);
 }
 
+/* Returns 1 for a snooze whose steps and log the next run should continue, which it can only behind the release gate. */
+static int message_snoozes_with_data(const struct dtss_node *n, const struct dtss_report *report)
+{
+	char text[OUTCOME_TEXT_SIZE];
+	struct dtss_typed_outcome o;
+	struct streams_view view;
+
+	if (report->kind != DTSS_REPORT_ENDED || report->outcome.cause != DTSS_CAUSE_RELEASED)
+		return 0;
+	(void)outcome_unpack(&(struct dtss_outcome){ .cause = DTSS_CAUSE_RELEASED, .err = report->outcome.err }, &o,
+			     text);
+	return o.has_stored && streams_get(n->sched, report->task, report->fence, &view) && view.has_job_log &&
+	       !view.counts_snoozes;
+}
+
 /*
  * A provisional success is tied to the write of its result: if either fails, so does the other. Once the worker has the response
  * to the result, it replaces an unacknowledged report by an ordinary one.
@@ -75,6 +91,8 @@ static int node_message_report(void *node, struct dtss_time now, const struct dt
 
 	if (n->state == DTSS_NODE_RECOVERING)
 		return DTSS_E_AGAIN;
+	if (message_snoozes_with_data(n, report) && node_gate_open_unshared(n, now) < 0)
+		return DTSS_E_NOMEM;
 	if (report->kind != DTSS_REPORT_ENDED ||
 	    outcome_circumstance(report->outcome.err) != DTSS_CIRCUMSTANCE_PROVISIONAL)
 		return message_report_throttled(n, now, *report);

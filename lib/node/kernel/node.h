@@ -237,6 +237,7 @@ int node_engine_priority(struct dtss_node *n, struct dtss_time now, dtss_task_id
 int node_engine_early_index(struct dtss_node *n, struct dtss_time now, dtss_task_id id);
 int node_engine_new_steps(struct dtss_node *n, struct dtss_time now, dtss_task_id id);
 int node_engine_keep_attempt(struct dtss_node *n, struct dtss_time now, dtss_task_id id);
+int node_engine_dropped_logs(struct dtss_node *n, struct dtss_time now, dtss_task_id id);
 int node_engine_output_at(struct dtss_node *n, struct dtss_time now, dtss_task_id id, uint32_t index, uint32_t offset);
 int node_engine_timeout(struct dtss_node *n, struct dtss_time now, dtss_task_id id, uint64_t timeout_ms);
 int node_engine_extend(struct dtss_node *n, struct dtss_time now, dtss_task_id id, uint64_t lease_ms);

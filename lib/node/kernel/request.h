@@ -118,6 +118,7 @@ union request_op {
 		uint32_t attempt;
 		int hides_messages; /* 1: chunk is wider than this page, which a reader has requested. */
 		uint32_t page_offset, page_len;
+		int is_failure;  /* 1: the chunk was sent as DTSS_LOG_FAILURE. */
 		int takes_large; /* 1: the client has room for a result of DTSS_RESULT_LEN_MAX bytes. */
 	} log;
 	struct {
@@ -134,6 +135,7 @@ union request_op {
 	} mail;
 	struct node_wait_jobs *wait;
 	const struct dtss_wait *receive; /* a copy of a wait for a message, while the outboxes catch up */
+	struct values_reader *values;
 	struct node_many *many;
 	struct node_queues *queues;
 	struct node_fire *fire; /* NULL unless it fires a schedule for a past time */
@@ -150,6 +152,7 @@ union request_op {
 #define OP_LIST(r) OP_STATE(r, list, OP_TYPE(LIST) | OP_TYPE(FIND))
 #define OP_EVENTS(r) OP_STATE(r, events, OP_TYPE(EVENTS))
 #define OP_LOG(r) OP_STATE(r, log, OP_TYPE(LOG_APPEND) | OP_TYPE(LOG_READ))
+#define OP_VALUES(r) OP_STATE(r, values, OP_TYPE(VALUES))
 #define OP_RELAY(r) OP_STATE(r, relay, OP_TYPE(RELAY))
 #define OP_RECEIVE(r) OP_STATE(r, receive, OP_TYPE(WAIT))
 #define OP_MAIL(r) OP_STATE(r, mail, OP_TYPE(SEND) | OP_TYPE(MAILBOX))

@@ -31,7 +31,8 @@ static int node_read_may_overtake(const struct node_request *r, const struct dts
 	const uint32_t type = r->answer.type;
 
 	return (op->type == DTSS_STORE_GET || op->type == DTSS_STORE_LOG_READ) &&
-	       (type == DTSS_REQUEST_GET || type == DTSS_REQUEST_LOG_READ || type == DTSS_REQUEST_SUBMIT);
+	       (type == DTSS_REQUEST_GET || type == DTSS_REQUEST_LOG_READ || type == DTSS_REQUEST_VALUES ||
+		type == DTSS_REQUEST_SUBMIT);
 }
 
 int node_store_try(struct dtss_node *n, struct node_request *r, struct dtss_store_op *op, node_resume *resume)

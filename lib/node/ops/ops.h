@@ -7,6 +7,7 @@
 #include "node/ops/remove/needed.h"
 #include "node/ops/log/log.h"
 #include "node/ops/log/steps.h"
+#include "node/ops/log/values.h"
 #include "node/ops/flow/pending.h"
 #include "node/ops/run/run.h"
 #include "node/ops/schedule/schedule.h"
@@ -100,6 +101,7 @@ struct node_ops {
 	uint64_t tasks_bytes_max; /* from dtss_node_limit_tasks_bytes() */
 	uint64_t output_fence;    /* No attempt with a higher fencing token has written to stdout or stderr. */
 	struct node_prune prune;
+	struct node_values values;
 	struct node_queue bulk;             /* MANY requests that wait for their parts */
 	uint64_t retried[NODE_RETRIED_MAX]; /* a ring of the IDs that were last retried or removed */
 	uint64_t retried_count;

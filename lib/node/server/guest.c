@@ -202,6 +202,8 @@ void dtss_guest_close(struct dtss_guest *guest, struct dtss_time now, uint32_t e
 	guest->closed = 1;
 	if (guest->asked == 0)
 		guest_free(guest);
+	else
+		node_values_abandon(n, guest);
 }
 
 void node_guests_close(struct dtss_node *n)

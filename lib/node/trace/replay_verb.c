@@ -279,6 +279,7 @@ static const struct replay_method {
 	[TRACE_RECALL] = { .by_task = prefetch_recall },
 	[TRACE_NEW_STEPS] = { .by_task = streams_note_new_steps },
 	[TRACE_KEEP_ATTEMPT] = { .by_task = streams_keep_attempt },
+	[TRACE_DROPPED_LOGS] = { .by_task = streams_note_dropped_logs },
 	[TRACE_OUTPUT_AT] = { .decode = replay_output_at },
 	[TRACE_EXTEND] = { .by_task_and_number = lease_extend },
 	[TRACE_STOP_BY] = { .by_task_and_number = lease_stop_by },

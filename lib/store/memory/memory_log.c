@@ -171,7 +171,7 @@ size_t memory_log_bytes(const struct memory_log *l, uint64_t fence)
 	struct dtss_log_chunk chunk = { .fence = fence };
 	size_t bytes = 0;
 
-	for (chunk.stream = DTSS_LOG_STDOUT; chunk.stream <= DTSS_LOG_STEPS; chunk.stream++) {
+	for (chunk.stream = DTSS_LOG_STDOUT; chunk.stream <= DTSS_LOG_VALUES; chunk.stream++) {
 		const struct memory_stream *s = memory_log_find(l, &chunk);
 
 		bytes += s != NULL ? s->cap + sizeof *s : 0;
@@ -184,7 +184,7 @@ void memory_log_forget(struct memory_log *l, const struct dtss_mem *mem, uint64_
 	struct dtss_log_chunk chunk = { .fence = fence };
 	struct memory_stream *s;
 
-	for (chunk.stream = DTSS_LOG_STDOUT; l->bytes > 0 && chunk.stream <= DTSS_LOG_STEPS; chunk.stream++) {
+	for (chunk.stream = DTSS_LOG_STDOUT; l->bytes > 0 && chunk.stream <= DTSS_LOG_VALUES; chunk.stream++) {
 		s = memory_log_find(l, &chunk);
 		if (s != NULL)
 			memory_log_drop(l, mem, s);

@@ -15,6 +15,8 @@ static int gate_info(struct dtss_store *store, struct dtss_store_info *ret_info)
 	int rc = inner->ops->info(inner, ret_info);
 
 	ret_info->lead_expires = gate_of(store)->lead_expires != 0;
+	ret_info->bytes = gate_of(store)->bytes;
+	ret_info->bytes_max = gate_of(store)->bytes_max;
 	return rc;
 }
 

@@ -16,6 +16,7 @@ struct gate_store {
 	int32_t load;                              /* likewise load */
 	int32_t renew;                             /* likewise RENEW */
 	int lead_expires;                          /* as the store's info has it */
+	uint64_t bytes, bytes_max;                 /* likewise */
 	int32_t refuse;                            /* what submit says of everything */
 	int old;                                   /* 1: it knows no FIND; 2: and says so only in the completion */
 	void (*mix)(struct dtss_store_done *done); /* what becomes of a completion on its way out; NULL: nothing */

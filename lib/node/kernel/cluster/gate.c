@@ -48,14 +48,21 @@ uint32_t dtss_node_cluster_release(const struct dtss_node *node)
 	return gate_has_marker(node->sched, GATE_MARKER) ? DTSS_RELEASE : GATE_LAST_RELEASE;
 }
 
+/* The caller may still fail, so the marker needs an event of its own to be stored. */
+int node_gate_open_unshared(struct dtss_node *n, struct dtss_time now)
+{
+	if (n->cluster != NULL || gate_has_marker(n->sched, GATE_MARKER))
+		return 0;
+	return node_engine_put(n, now, GATE_MARKER, "", 0);
+}
+
 /* Returns 1 if it has answered r. A closed gate responds with error. */
 static int gate_stop(struct dtss_node *n, struct dtss_time now, struct node_request *r, int error, const char *feature)
 {
 	if (gate_has_marker(n->sched, GATE_MARKER))
 		return 0;
 	if (n->cluster == NULL) {
-		/* The request may still fail, so the marker needs an event of its own to be stored. */
-		const int rc = node_engine_put(n, now, GATE_MARKER, "", 0);
+		const int rc = node_gate_open_unshared(n, now);
 
 		if (rc < 0)
 			node_answer(n, r, rc, 0);

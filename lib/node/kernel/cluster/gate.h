@@ -36,6 +36,9 @@ int node_gate_refuse(struct dtss_node *n, struct dtss_time now, struct node_requ
  */
 int node_gate_postpone(struct dtss_node *n, struct dtss_time now, struct node_request *r, const char *feature);
 
+/* Adds the marker to the open batch if the store is not shared and lacks it. A cluster does that by itself. DTSS_E_NOMEM. */
+int node_gate_open_unshared(struct dtss_node *n, struct dtss_time now);
+
 /*
  * Returns 1 if the standby, which must have loaded the store, may ask for the leader lease. A member that is older than the last
  * release could not follow this leader. If such a member is running, the node fails. If it may have stopped, the node waits until

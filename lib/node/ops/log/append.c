@@ -14,12 +14,16 @@
  * offset. The node then reads the inherited steps, and appends them together with the new ones. A store appends all of a chunk or
  * nothing, so no reader ever finds a part of a copy (S31).
  *
- * Output. Every run counts its output from 0. At its first append, the node asks the store for the end of the continued stream, and
- * the engine keeps that offset, so that a repeated append has no effect after a failover either.
+ * Output and values. Every run counts them from 0. At its first append, the node asks the store for the end of the continued
+ * stream, and the engine keeps that offset, so that a repeated append has no effect after a failover either.
+ *
+ * A job's log is dropped if the store or the stream lacks room. The text of a failure is not: it follows whatever is stored, and
+ * uses the room that a store has beyond DTSS_LOG_STREAM_MAX.
  */
 enum append_phase {
 	APPEND_FINDS_END, /* of the output */
 	APPEND_WRITES,
+	APPEND_CLOSES_GAP, /* before the text of a failure */
 	APPEND_READS_STEPS,
 	APPEND_WRITES_COPY
 };
@@ -34,7 +38,8 @@ struct node_append {
 
 int node_append_is_continued(uint32_t stream)
 {
-	return stream == DTSS_LOG_STEPS || stream == DTSS_LOG_STDOUT || stream == DTSS_LOG_STDERR;
+	return stream == DTSS_LOG_STEPS || stream == DTSS_LOG_STDOUT || stream == DTSS_LOG_STDERR ||
+	       stream == DTSS_LOG_VALUES;
 }
 
 int node_append_check_steps(struct dtss_node *n, struct node_request *r, const struct dtss_log_chunk *chunk)
@@ -68,19 +73,65 @@ static int append_is_live(struct dtss_node *n, struct node_request *r, struct st
 	return 0;
 }
 
-static uint32_t append_output_index(const struct node_append *a)
+static enum record_output append_output_index(const struct node_append *a)
 {
-	return a->chunk.stream == DTSS_LOG_STDERR;
+	if (a->chunk.stream == DTSS_LOG_VALUES)
+		return RECORD_VALUES;
+	return a->chunk.stream == DTSS_LOG_STDERR ? RECORD_STDERR : RECORD_STDOUT;
 }
 
-static void append_write_requested(struct dtss_node *n, struct node_request *r)
+/* Release 0.9 ignores the warning's flag, so it needs no release gate. Without memory, only the worker learns of the loss. */
+static void append_refuse_log(struct dtss_node *n, struct dtss_time now, struct node_request *r, uint32_t reason,
+			      const char *field, const char *expected)
+{
+	(void)node_engine_dropped_logs(n, now, r->task);
+	node_answer_because(n, r, DTSS_E_TOO_BIG, reason, field, expected);
+}
+
+int node_append_drop_log(struct dtss_node *n, struct dtss_time now, struct node_request *r)
+{
+	const struct dtss_log_chunk *chunk = &OP_LOG(r).chunk;
+	const int is_text = chunk->stream == DTSS_LOG_STDOUT || chunk->stream == DTSS_LOG_STDERR;
+	struct streams_view view;
+
+	if (!is_text || OP_LOG(r).is_failure || !streams_get(n->sched, r->task, chunk->fence, &view))
+		return 0;
+	if (!view.has_job_log || node_store_takes_log(n, chunk->len))
+		return 0;
+	append_refuse_log(n, now, r, DTSS_REASON_STORE_FULL, "store",
+			  "a store that has room for logs; raise store_bytes_max");
+	return 1;
+}
+
+/* Refuses a chunk of output or values, and returns 1, if it would make its stream too long. */
+static int append_overflows(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			    const struct dtss_log_chunk *chunk)
+{
+	const int is_too_long = chunk->offset > DTSS_LOG_STREAM_MAX - chunk->len;
+
+	if (chunk->stream == DTSS_LOG_VALUES && is_too_long)
+		node_answer_error(n, r, DTSS_E_TOO_BIG, "offset",
+				  "at most 16777216 bytes of values between two failures");
+	else if (chunk->stream == DTSS_LOG_VALUES && chunk->offset + chunk->len > node_store_share(n))
+		node_answer_because(n, r, DTSS_E_TOO_BIG, DTSS_REASON_STORE_FULL, "store",
+				    "values of at most an eighth of store_bytes_max");
+	else if (is_too_long && !OP_LOG(r).is_failure)
+		append_refuse_log(n, now, r, DTSS_REASON_NONE, "offset",
+				  "at most 16777216 bytes of log between two failures");
+	else
+		return 0;
+	return 1;
+}
+
+static void append_write_requested(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
 	struct node_append *a = OP_LOG(r).append;
 	struct dtss_log_chunk chunk = a->chunk;
 
 	a->phase = APPEND_WRITES;
 	chunk.offset = chunk.offset > UINT64_MAX - a->output_at ? UINT64_MAX : chunk.offset + a->output_at;
-	append_write(n, r, &chunk);
+	if (chunk.stream == DTSS_LOG_STEPS || !append_overflows(n, now, r, &chunk))
+		append_write(n, r, &chunk);
 }
 
 static void append_committed(struct dtss_node *n, struct dtss_time now, struct node_request *r,
@@ -88,19 +139,19 @@ static void append_committed(struct dtss_node *n, struct dtss_time now, struct n
 {
 	struct streams_view view;
 
-	(void)now;
 	(void)done;
 	if (append_is_live(n, r, &view))
-		append_write_requested(n, r);
+		append_write_requested(n, now, r);
 }
 
 /* The next leader must know what the engine has just learned about the data, so the data waits for that commit. */
-static void append_write_after_commit(struct dtss_node *n, struct node_request *r, int engine_result)
+static void append_write_after_commit(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+				      int engine_result)
 {
 	if (engine_result < 0)
 		node_answer(n, r, engine_result, 0);
 	else if (!node_hold_unless_stored(n, r, append_committed))
-		append_write_requested(n, r);
+		append_write_requested(n, now, r);
 }
 
 /* ---- steps ---- */
@@ -136,9 +187,9 @@ static void append_begin_steps(struct dtss_node *n, struct dtss_time now, struct
 	if (is_new < 0)
 		node_answer_invalid(n, r, "data", "whole step records");
 	else if (!is_new || view->has_new_steps)
-		append_write_requested(n, r);
+		append_write_requested(n, now, r);
 	else if (!node_gate_postpone(n, now, r, "steps"))
-		append_write_after_commit(n, r, node_engine_new_steps(n, now, r->task));
+		append_write_after_commit(n, now, r, node_engine_new_steps(n, now, r->task));
 }
 
 void node_append_refuse_gap(struct dtss_node *n, struct node_request *r)
@@ -222,7 +273,7 @@ static void append_resume_steps(struct dtss_node *n, struct dtss_time now, struc
 
 static void append_place_output(struct dtss_node *n, struct dtss_time now, struct node_request *r, uint64_t end)
 {
-	const uint32_t index = append_output_index(OP_LOG(r).append);
+	const enum record_output index = append_output_index(OP_LOG(r).append);
 	struct streams_view view;
 	int rc = 0;
 
@@ -233,19 +284,29 @@ static void append_place_output(struct dtss_node *n, struct dtss_time now, struc
 		rc = node_engine_output_at(n, now, r->task, index, (uint32_t)end);
 	}
 	OP_LOG(r).append->output_at = view.output_at[index];
-	append_write_after_commit(n, r, rc);
+	append_write_after_commit(n, now, r, rc);
 }
 
 static void append_resume_output(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 				 const struct dtss_store_done *done)
 {
-	const struct node_append *a = OP_LOG(r).append;
+	struct node_append *a = OP_LOG(r).append;
 
 	if (a->phase == APPEND_FINDS_END && done->result == 0) {
 		append_place_output(n, now, r, done->u.log.offset);
 		return;
 	}
-	if (a->phase == APPEND_WRITES && done->u.log.offset > a->output_at)
+	if (a->phase == APPEND_WRITES && done->result == DTSS_E_OFFSET && OP_LOG(r).is_failure) {
+		struct dtss_log_chunk chunk = a->chunk;
+
+		chunk.offset = done->u.log.offset;
+		a->phase = APPEND_CLOSES_GAP;
+		append_write(n, r, &chunk);
+		return;
+	}
+	if (a->chunk.stream == DTSS_LOG_VALUES)
+		node_values_wake(n, a->task.v);
+	if (a->phase != APPEND_FINDS_END && done->u.log.offset > a->output_at)
 		r->answer.u.log.offset = done->u.log.offset - a->output_at;
 	node_answer(n, r, done->result, r->seq);
 }
@@ -280,18 +341,42 @@ static int append_keep(struct dtss_node *n, struct node_request *r, const struct
 	return 1;
 }
 
-static void append_continue_output(struct dtss_node *n, struct node_request *r, const struct streams_view *view)
+/* Returns 1 if the store has the task's record as it is now. */
+static int append_task_is_stored(struct dtss_node *n, dtss_task_id id)
+{
+	struct dtss_task_view task = { 0 };
+
+	return dtss_sched_task_get(n->sched, id, &task) == 0 && dtss_sched_seq(n->sched) <= n->stored;
+}
+
+static void append_continue_output(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+				   const struct streams_view *view)
 {
 	struct node_append *a = OP_LOG(r).append;
 	const uint64_t output_at = view->output_at[append_output_index(a)];
 
-	if (output_at != STREAMS_UNPLACED) {
-		a->output_at = output_at;
-		append_write_requested(n, r);
+	if (output_at == STREAMS_UNPLACED) {
+		a->phase = APPEND_FINDS_END;
+		append_write(n, r, &(struct dtss_log_chunk){ .stream = a->chunk.stream, .data = "" });
 		return;
 	}
-	a->phase = APPEND_FINDS_END;
-	append_write(n, r, &(struct dtss_log_chunk){ .stream = a->chunk.stream, .data = "" });
+	a->output_at = output_at;
+	/* A repetition of the run's first append may come while that one still waits for the commit of its offset. */
+	if (a->chunk.offset == 0 && !append_task_is_stored(n, a->task))
+		append_write_after_commit(n, now, r, 0);
+	else
+		append_write_requested(n, now, r);
+}
+
+/* Returns 1 if the engine must be told to keep the attempt's record. */
+static int append_needs_record(const struct dtss_node *n, const struct node_request *r,
+			       const struct dtss_log_chunk *chunk, const struct streams_view *view)
+{
+	if (!node_append_is_continued(chunk->stream))
+		return view->fence != chunk->fence;
+	if (chunk->stream == DTSS_LOG_STEPS || OP_LOG(r).is_failure)
+		return 0;
+	return view->has_job_log && view->counts_snoozes && dtss_node_cluster_release(n) != GATE_LAST_RELEASE;
 }
 
 /* Prepares the engine for data of an attempt. Returns 0 if it has answered the request with an error. */
@@ -300,10 +385,13 @@ static int append_note(struct dtss_node *n, struct dtss_time now, struct node_re
 {
 	int rc;
 
-	/* The engine continues streams only behind the release gate. A cluster opens the gate by itself. */
-	if (node_append_is_continued(chunk->stream))
-		return !view->has_resumed || n->cluster != NULL || !node_gate_refuse(n, now, r, DTSS_RELEASE, "stream");
-	rc = view->fence != chunk->fence ? node_engine_keep_attempt(n, now, r->task) : 0;
+	if (chunk->stream == DTSS_LOG_VALUES && node_gate_refuse(n, now, r, DTSS_RELEASE, "values"))
+		return 0;
+	if (!append_needs_record(n, r, chunk, view))
+		return 1;
+	rc = node_gate_open_unshared(n, now);
+	if (rc == 0)
+		rc = node_engine_keep_attempt(n, now, r->task);
 	if (rc < 0)
 		node_answer(n, r, rc, 0);
 	return rc == 0;
@@ -323,7 +411,10 @@ void node_append_begin(struct dtss_node *n, struct dtss_time now, struct node_re
 			append_begin_steps(n, now, r, &view);
 	} else if (is_live && view.fence != chunk->fence && node_append_is_continued(chunk->stream)) {
 		if (append_keep(n, r, chunk, view.fence))
-			append_continue_output(n, r, &view);
+			append_continue_output(n, now, r, &view);
+	} else if (chunk->stream == DTSS_LOG_VALUES || OP_LOG(r).is_failure) {
+		if (append_keep(n, r, chunk, chunk->fence))
+			append_write_requested(n, now, r);
 	} else {
 		node_log_ask(n, r, DTSS_STORE_LOG_APPEND, chunk, 0);
 	}

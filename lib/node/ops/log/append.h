@@ -12,6 +12,8 @@ struct node_request;
 int node_append_is_continued(uint32_t stream);
 /* Checks the size of a chunk of steps. Returns 0 if it has answered the request with an error. */
 int node_append_check_steps(struct dtss_node *n, struct node_request *r, const struct dtss_log_chunk *chunk);
+/* Refuses OP_LOG(r).chunk and returns 1 if it belongs to a job's log, and the store is too near its size limit for that. */
+int node_append_drop_log(struct dtss_node *n, struct dtss_time now, struct node_request *r);
 /* Stores a chunk that r->task may append, and answers the request. The chunk need not outlive the call. */
 void node_append_begin(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 		       const struct dtss_log_chunk *chunk);

@@ -26,7 +26,9 @@ static int node_log_is_output(uint32_t stream)
 /* 0: the answer was given. */
 static int node_log_check(struct dtss_node *n, struct node_request *r, const struct dtss_log_chunk *chunk)
 {
-	if (chunk->stream < DTSS_LOG_STDOUT || chunk->stream > DTSS_LOG_STEPS) {
+	const int appends_values = chunk->stream == DTSS_LOG_VALUES && r->answer.type == DTSS_REQUEST_LOG_APPEND;
+
+	if ((chunk->stream < DTSS_LOG_STDOUT || chunk->stream > DTSS_LOG_STEPS) && !appends_values) {
 		node_answer_invalid(n, r, "stream", "an enum dtss_log_stream value from 1 (stdout) to 8");
 		return 0;
 	}
@@ -84,17 +86,41 @@ static void node_log_progress(struct dtss_node *n, struct node_request *r, dtss_
 		node_answer(n, r, progress_set(n->sched, task, chunk->fence, &progress), 0);
 }
 
-/* S53: an append proves the start of a prefetched attempt. A loss would otherwise erase the attempt, and with it its steps. */
+/*
+ * S53: an append proves the start of a prefetched attempt. A loss would otherwise erase the attempt, and with it its steps.
+ * Values prove the start of any attempt, so that their readers get a restart if it is given back.
+ */
 static int node_log_note_start(struct dtss_node *n, struct dtss_time now, const struct node_request *r)
 {
-	if (node_log_is_input(OP_LOG(r).chunk.stream) || !prefetch_holds(n->sched, r->task))
+	const struct dtss_log_chunk *chunk = &OP_LOG(r).chunk;
+	struct dtss_report report = {
+		.size = sizeof report, .task = r->task, .fence = chunk->fence, .attempt = 1, .kind = DTSS_REPORT_STARTED
+	};
+	struct streams_view view;
+
+	if (chunk->stream == DTSS_LOG_VALUES && streams_get(n->sched, r->task, chunk->fence, &view) &&
+	    !view.has_started)
+		report.attempt = view.attempt;
+	else if (node_log_is_input(chunk->stream) || !prefetch_holds(n->sched, r->task))
 		return 0;
-	return node_engine_report(n, now,
-				  &(struct dtss_report){ .size = sizeof(struct dtss_report),
-							 .task = r->task,
-							 .fence = OP_LOG(r).chunk.fence,
-							 .attempt = 1,
-							 .kind = DTSS_REPORT_STARTED });
+	return node_engine_report(n, now, &report);
+}
+
+/* Returns 1 if it has refused the chunk because of the store's size limit. A task goes on without its output. */
+static int node_log_lacks_room(struct dtss_node *n, struct dtss_time now, struct node_request *r)
+{
+	const struct dtss_log_chunk *chunk = &OP_LOG(r).chunk;
+
+	if (chunk->stream == DTSS_LOG_RESULT || chunk->stream == DTSS_LOG_STEPS)
+		return node_store_refuse_chunk(n, now, r);
+	if (node_log_is_input(chunk->stream))
+		return 0;
+	if (node_append_drop_log(n, now, r))
+		return 1;
+	if (!node_store_lacks_room(n, 0))
+		return 0;
+	node_answer_full(n, r, DTSS_E_TOO_BIG);
+	return 1;
 }
 
 void node_op_log_append(struct dtss_node *n, struct dtss_time now, struct node_request *r,
@@ -107,12 +133,17 @@ void node_op_log_append(struct dtss_node *n, struct dtss_time now, struct node_r
 		node_log_progress(n, r, request->u.log_append.task, &chunk);
 		return;
 	}
+	OP_LOG(r).is_failure = chunk.stream == DTSS_LOG_FAILURE;
+	if (OP_LOG(r).is_failure)
+		chunk.stream = DTSS_LOG_STDERR;
 	if (!node_log_check(n, r, &chunk))
 		return;
 	if (chunk.data == NULL && chunk.len > 0) {
 		node_answer_invalid(n, r, "data", "a non-NULL pointer to the data to append");
 		return;
 	}
+	if (chunk.stream == DTSS_LOG_VALUES && !node_values_check(n, r, &chunk))
+		return;
 	if (node_log_is_input(chunk.stream))
 		live = node_input_live(n, request->u.log_append.task, &chunk);
 	else
@@ -123,14 +154,9 @@ void node_op_log_append(struct dtss_node *n, struct dtss_time now, struct node_r
 		node_answer(n, r, live < 0 ? live : DTSS_E_FENCED, node_engine_seq(n));
 		return;
 	}
-	if (node_store_lacks_room(n, 0) && chunk.stream != DTSS_LOG_RESULT && chunk.stream != DTSS_LOG_STEPS &&
-	    !node_log_is_input(chunk.stream)) { /* The task goes on without its output. */
-		node_answer_full(n, r, DTSS_E_TOO_BIG);
-		return;
-	}
 	r->task = request->u.log_append.task;
 	OP_LOG(r).chunk = chunk;
-	if ((chunk.stream == DTSS_LOG_RESULT || chunk.stream == DTSS_LOG_STEPS) && node_store_refuse_chunk(n, now, r))
+	if (node_log_lacks_room(n, now, r))
 		return;
 	rc = chunk.stream == DTSS_LOG_RESULT ? node_result_frame(r, &chunk) : 0;
 	if (rc == 0)
@@ -220,11 +246,21 @@ static int node_log_is_returned(const struct dtss_task_view *view)
 	       !dtss_task_state_terminal(view->state);
 }
 
+int node_log_may_see_payload(const struct node_request *r, const struct dtss_task_view *view)
+{
+	return dtss_principal_may_task(r->principal, DTSS_RIGHT_CONTROL, view) ||
+	       dtss_principal_may_task(r->principal, DTSS_RIGHT_WORK, view);
+}
+
 /* Whether it has ended is looked at before its bytes are: what came last is then in them. */
 void node_log_task(struct dtss_node *n, struct node_request *r, const struct dtss_task_view *view, uint64_t seq)
 {
 	const struct dtss_attempt_view *attempt = node_log_attempt(view, OP_LOG(r).attempt);
 
+	if (node_log_is_output(OP_LOG(r).chunk.stream) && view->spec->argc == 0 && !node_log_may_see_payload(r, view)) {
+		node_deny_role(n, r, "admin, operator or submitter to read a job's log, which may show its payload");
+		return;
+	}
 	if (node_log_wants_success(r)) {
 		r->answer.u.log.offset = (uint64_t)view->created_ns;
 		attempt = view->state == DTSS_TASK_SUCCEEDED ? node_log_attempt(view, 0) : NULL;

@@ -18,6 +18,7 @@
  */
 #define PRUNE_HIGH_PERCENT 90  /* of the limit; pruning starts here */
 #define PRUNE_LOW_PERCENT 80   /* and ends here */
+#define PRUNE_LOG_PERCENT 50   /* The logs of jobs stop here, so that they never start the pruning. */
 #define PRUNE_LATE_PERCENT 125 /* From here on the store is full even if pruning is only behind. */
 #define PRUNE_KEY_PARTS 3      /* Keys may take this part of the limit. */
 #define PRUNE_TASK_PARTS 4 /* So may the unfinished tasks of a bounded store, which leaves room for their results. */
@@ -141,6 +142,26 @@ int node_store_refuse(struct dtss_node *n, struct node_request *r, const struct 
 	return 1;
 }
 
+/* Returns the bytes of the appends that the store's size does not include yet. */
+static uint64_t prune_appending_bytes(const struct dtss_node *n)
+{
+	uint64_t bytes = 0;
+
+	for (const struct node_request *r = n->asked.head; r != NULL; r = r->next)
+		bytes += r->answer.type == DTSS_REQUEST_LOG_APPEND ? OP_LOG(r).chunk.len : 0;
+	return bytes;
+}
+
+int node_store_takes_log(struct dtss_node *n, size_t len)
+{
+	const uint64_t mark = prune_mark(n, PRUNE_LOG_PERCENT), bytes = n->store_info.bytes + len;
+
+	if (n->store_info.bytes_max == 0 || (bytes <= mark && prune_appending_bytes(n) <= mark - bytes))
+		return 1;
+	n->ops->prune.lost.logs++;
+	return 0;
+}
+
 int node_store_refuse_chunk(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
 	struct node_prune *p = &n->ops->prune;
@@ -148,8 +169,7 @@ int node_store_refuse_chunk(struct dtss_node *n, struct dtss_time now, struct no
 
 	if (!prune_is_bounded(n) || OP_LOG(r).chunk.offset + OP_LOG(r).chunk.len <= PRUNE_SMALL_BYTES)
 		return 0;
-	for (const struct node_request *other = n->asked.head; other != NULL; other = other->next)
-		writing += other->answer.type == DTSS_REQUEST_LOG_APPEND ? OP_LOG(other).chunk.len : 0;
+	writing += prune_appending_bytes(n);
 	if (OP_LOG(r).chunk.offset + OP_LOG(r).chunk.len > node_store_share(n)) {
 		node_answer_oversize(n, r);
 	} else if (writing <= node_store_share(n) &&

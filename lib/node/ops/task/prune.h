@@ -3,20 +3,11 @@
 #define DTSS_NODE_PRUNE_H
 
 #include <dtss/node.h>
+#include <dtss/private/losses.h>
 
 /* The size limit of a store; see bytes_max in struct dtss_store_info. */
 
 struct node_request;
-
-/*
- * The data that the size limit has removed since the engine was loaded, apart from succeeded tasks. libdtss-app of any release
- * copies this struct, so a new member must come last.
- */
-struct prune_losses {
-	uint64_t tasks, last_task, keys;
-	uint64_t keys_seq; /* the event of the last key that was forgotten early */
-	uint64_t runs;     /* records of runs */
-};
 
 struct node_prune {
 	uint64_t serial; /* of the ENDED in flight; 0: none */
@@ -47,6 +38,8 @@ uint64_t node_parked_next_ns(const struct dtss_node *n);
 void node_parked_resume(struct dtss_node *n, struct dtss_time now);
 /* Returns 1 if the store is at its limit, and pruning does not help. New tasks and output are rejected then. */
 int node_store_lacks_room(const struct dtss_node *n, int is_follow_up);
+/* Returns 1 if the store has room for so many more bytes of a job's log. Otherwise it counts them as lost. */
+int node_store_takes_log(struct dtss_node *n, size_t len);
 /* Returns how many bytes the unfinished tasks may take of a bounded store, or UINT64_MAX for another store. */
 uint64_t node_store_share(const struct dtss_node *n);
 int node_store_is_full(const struct dtss_node *n); /* also 1 if the unfinished tasks exceed their share or limit */
@@ -62,8 +55,6 @@ int node_store_refuse(struct dtss_node *n, struct node_request *r, const struct 
 int node_prune_spares(const struct dtss_node *n, struct dtss_time now, int64_t finished_ns);
 /* Returns 1 if the store needs the room of the oldest records of runs whose tasks are gone. run_expire.c removes them. */
 int node_prune_wants_runs(const struct dtss_node *n);
-/* Returns the losses, which the node owns. It is exported only for libdtss-app. */
-DTSS_API const struct prune_losses *dtss_private_losses(const struct dtss_node *n);
 void node_prune(struct dtss_node *n, struct dtss_time now);
 /* Returns 1 if the completion was that of this module. */
 int node_prune_done(struct dtss_node *n, struct dtss_time now, const struct dtss_store_done *done);

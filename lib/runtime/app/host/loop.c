@@ -95,7 +95,7 @@ static void host_log_losses(struct host *host, struct dtss_time now)
 	const struct prune_losses *lost = dtss_private_losses(host->node), *old = &host->logged;
 
 	if (now.mono_ns < host->losses_ns && !host->stopping && !lost->tasks == !old->tasks &&
-	    !lost->keys == !old->keys && !lost->runs == !old->runs)
+	    !lost->keys == !old->keys && !lost->runs == !old->runs && !lost->logs == !old->logs)
 		return;
 	if (lost->tasks > old->tasks)
 		(void)fprintf(stderr,
@@ -111,6 +111,9 @@ static void host_log_losses(struct host *host, struct dtss_time now)
 		(void)fprintf(stderr,
 			      "dtss: store_bytes_max has removed the oldest records of scheduled runs (%" PRIu64 ")\n",
 			      lost->runs - old->runs);
+	if (lost->logs > 0 && old->logs == 0)
+		(void)fprintf(stderr, "dtss: the logs of jobs are dropped while the store exceeds a quarter of "
+				      "store_bytes_max; such jobs have the warning dropped_logs\n");
 	host->logged = *lost;
 	host->losses_ns = now.mono_ns + LOOP_WARN_MS * NS_PER_MS;
 }

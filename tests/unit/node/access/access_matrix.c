@@ -56,12 +56,16 @@ static const struct row {
 	{ R(LIST), 0,                     "YY YY Y- Y- Y- DD Y- YY" },
 	{ R(FIND), 0,                     "YY YY Y- Y- DD DD Y- YY" },
 	{ R(EVENTS), 0,                   "YY YY Y- Y- Y- DD Y- YY" },
-	{ R(LOG_READ), DTSS_LOG_STDOUT,   "YY YY YN YN YN DD YN YY" },
+	{ R(LOG_READ), DTSS_LOG_STDOUT,   "YY YY YN DN YN DD YN YY" },
+	{ R(LOG_READ), DTSS_LOG_STDERR,   "YY YY YN DN YN DD YN YY" },
 	{ R(LOG_READ), DTSS_LOG_STEPS,    "YY YY YN YN YN DD YN YY" },
 	{ R(LOG_READ), DTSS_LOG_INPUT,    "YY YY YN DD YN DD YN YY" },
 	{ R(LOG_APPEND), DTSS_LOG_STDOUT, "YY DD DD DD YF DD YD YD" },
+	{ R(LOG_APPEND), DTSS_LOG_VALUES, "YY DD DD DD YF DD YD YD" },
 	{ R(LOG_APPEND), DTSS_LOG_RESULT, "YY DD DD DD YF DD YD YD" },
 	{ R(LOG_APPEND), DTSS_LOG_INPUT,  "YY YY YF DD DD DD YF YY" },
+	{ R(VALUES), 0,                   "YY YY YN DN YN DD YN YY" },
+	{ R(VALUES), 1 /* finished */,    "YY YY YN DN NN DD YN YY" },
 	{ R(WAIT), 0,                     "YY DD DD DD YF DD YD YD" },
 	{ R(SEND), 0,                     "YY YY YN DD DD DD YN YY" },
 	{ R(MAILBOX), 0,                  "YY YY YN YN YN DD YN YY" },
@@ -224,7 +228,8 @@ static int ask_request(const struct dtss_principal *p, const struct side *side, 
 	const struct dtss_audit_query audit = { .size = sizeof audit, .limit = 1 };
 	const struct dtss_what_if what_if = { .size = sizeof what_if,
 					      .since_ns = rig_now(&callers.rig).wall_ns - 1000000000 };
-	const struct dtss_log_chunk chunk = { .fence = side->fence, .stream = row->variant, .data = "x", .len = 1 };
+	const struct dtss_log_chunk chunk = { .fence = side->fence, .stream = row->variant, .data = "1\n", .len = 2 };
+	const struct dtss_values_read values = { sizeof values, .task = row->variant ? side->finished : side->running };
 	const struct dtss_queue_settings queue = { .size = sizeof queue,
 						   .queue = side->queue,
 						   .fields = DTSS_SHARE_PAUSED };
@@ -246,6 +251,7 @@ static int ask_request(const struct dtss_principal *p, const struct side *side, 
 		{ .type = R(EVENTS) },
 		{ .type = R(LOG_READ), .u.log_read = { side->running, 0, { .stream = row->variant, .len = 1 } } },
 		{ .type = R(LOG_APPEND), .u.log_append = { side->running, chunk } },
+		{ .type = R(VALUES), .u.values = &values },
 		{ .type = R(WAIT), .u.wait = &wait },
 		{ .type = R(SEND), .u.send = &message },
 		{ .type = R(HEARTBEAT), .u.heartbeat = &hb },

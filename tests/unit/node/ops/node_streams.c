@@ -3,12 +3,15 @@
 #include <check.h>
 #include <stdio.h>
 #include <string.h>
+#include <dtss/private/losses.h>
+#include "node/kernel/node.h"
 #include "support/rig.h"
 
 Suite *suite_unit_node_streams(void);
 
 #define OLD_WORKER 1
 #define NEW_WORKER 2
+#define LEASE_WORKER 3
 #define DAY_MS UINT64_C(86400000)
 
 static struct rig r;
@@ -196,14 +199,13 @@ START_TEST(a_job_with_a_step_in_every_run_keeps_two_attempts)
 }
 END_TEST
 
-/* The first run has no new data, so the release gate opens only during the second. */
-START_TEST(an_ordinary_job_that_snoozes_keeps_three)
+START_TEST(an_ordinary_job_that_snoozes_keeps_two)
 {
 	for (int i = 0; i < 10; i++) {
 		ck_assert_int_eq(record(DTSS_STEP_VALUE, 10), 0);
 		resume();
 	}
-	ck_assert_uint_eq(attempt_count(), 3);
+	ck_assert_uint_eq(attempt_count(), 2);
 	expect_steps();
 }
 END_TEST
@@ -242,21 +244,141 @@ START_TEST(output_goes_after_that_of_earlier_runs_and_only_once)
 }
 END_TEST
 
-START_TEST(a_run_gets_new_streams_before_the_output_reaches_its_limit)
+static void change_worker(int knows)
 {
-	size_t total = 0, count;
+	r.knows = knows;
+	rig_holds(&r, id, r.assign.fence, DTSS_ATTEMPT_RUNNING);
+	rig_heartbeat(&r);
+}
 
-	ck_assert_int_eq(record(DTSS_STEP_ERROR, 1), 0);
-	for (int i = 0; i < 20; i++) {
-		ck_assert_int_eq(append(DTSS_LOG_STDOUT, 0, value, DTSS_LOG_CHUNK_MAX), 0);
+static int has_dropped_logs(void)
+{
+	struct dtss_task_links links = { .size = sizeof links };
+
+	ck_assert_int_eq(rig_ask_task(&r, DTSS_REQUEST_GET, id, &answer), 0);
+	ck_assert_int_eq(dtss_node_answer_links(r.node, 0, &links), 0);
+	return links.warnings == DTSS_WARNING_BIT(DTSS_WARNING_DROPPED_LOGS);
+}
+
+/* The worker is linked, or takes leases. */
+START_TEST(a_job_that_logs_and_snoozes_5000_times_keeps_every_line)
+{
+	change_worker(_i);
+	for (int i = 0; i < 5000; i++) {
+		ck_assert_int_eq(append(DTSS_LOG_STDERR, 0, value + 2 * i, 2), 0);
 		resume();
 	}
-	count = attempt_count();
-	ck_assert_uint_le(count, 5);
-	for (uint32_t anchor = 1; anchor <= count; anchor += 2)
-		total += read_all(DTSS_LOG_STDOUT, anchor);
-	ck_assert_uint_eq(total, (size_t)20 * DTSS_LOG_CHUNK_MAX);
-	expect_steps();
+	end_with((struct dtss_typed_outcome){ .cause = DTSS_CAUSE_EXIT });
+	ck_assert_uint_eq(rig_task_state(&r, id), DTSS_TASK_SUCCEEDED);
+	ck_assert_uint_eq(attempt_count(), 2);
+	ck_assert_uint_eq(read_all(DTSS_LOG_STDERR, 0), 10000);
+	ck_assert(memcmp(got, value, 10000) == 0 && !has_dropped_logs());
+}
+END_TEST
+
+START_TEST(a_lease_counts_its_snoozes_until_it_logs)
+{
+	r.knows = LEASE_WORKER;
+	resume();
+	ck_assert_int_eq(append(DTSS_LOG_FAILURE, 0, "trace", 5), 0);
+	fail_once();
+	ck_assert(is_assigned());
+	resume();
+	resume();
+	ck_assert_uint_eq(r.assign.attempt, 5);
+	print(0, "once");
+	for (int i = 0; i < 3; i++)
+		resume();
+	ck_assert_uint_eq(r.assign.attempt, 6);
+	expect_output(0, "once");
+}
+END_TEST
+
+START_TEST(a_full_log_drops_text_but_not_a_failure)
+{
+	for (size_t i = 0; i < 20; i++) {
+		const int fits = i < DTSS_LOG_STREAM_MAX / DTSS_LOG_CHUNK_MAX;
+
+		ck_assert_int_eq(append(DTSS_LOG_STDERR, 0, value, DTSS_LOG_CHUNK_MAX), fits ? 0 : DTSS_E_TOO_BIG);
+		ck_assert_int_eq(has_dropped_logs(), !fits);
+		resume();
+	}
+	ck_assert_uint_eq(attempt_count(), 2);
+	ck_assert_int_eq(append(DTSS_LOG_FAILURE, 100, "trace", 5), 0);
+	ck_assert_uint_eq(read_all(DTSS_LOG_STDERR, 0), DTSS_LOG_STREAM_MAX + 5);
+	ck_assert_str_eq(got + DTSS_LOG_STREAM_MAX, "trace");
+}
+END_TEST
+
+static void fill_store(uint64_t bytes)
+{
+	r.gate->bytes = bytes;
+	r.gate->bytes_max = 1000000;
+	r.node->store_info.bytes = r.gate->bytes;
+	r.node->store_info.bytes_max = r.gate->bytes_max;
+}
+
+START_TEST(a_store_that_is_half_full_drops_logs_and_nothing_else)
+{
+	fill_store(499990);
+	ck_assert_int_eq(append(DTSS_LOG_STDERR, 0, "kept\n", 5), 0);
+	ck_assert_int_eq(append(DTSS_LOG_STDERR, 5, "far too long\n", 13), DTSS_E_TOO_BIG);
+	ck_assert_uint_eq(dtss_node_answer_reason(r.node, &answer), DTSS_REASON_STORE_FULL);
+	ck_assert_uint_eq(dtss_private_losses(r.node)->logs, 1);
+	fill_store(850000);
+	ck_assert_int_eq(append(DTSS_LOG_STDOUT, 0, "x", 1), DTSS_E_TOO_BIG);
+	ck_assert_int_eq(record(DTSS_STEP_VALUE, 1000), 0);
+	ck_assert_int_eq(append(DTSS_LOG_VALUES, 0, "1\n", 2), 0);
+	ck_assert_int_eq(append(DTSS_LOG_FAILURE, 18, "trace", 5), 0);
+	ck_assert_uint_eq(read_all(DTSS_LOG_STDERR, 0), 10);
+	ck_assert_str_eq(got, "kept\ntrace");
+	reload();
+	ck_assert(has_dropped_logs());
+}
+END_TEST
+
+/* Such a worker cannot mark the text of a failure. */
+START_TEST(a_store_that_is_half_full_takes_the_output_of_an_older_worker)
+{
+	change_worker(OLD_WORKER);
+	fill_store(850000);
+	print(0, "kept");
+}
+END_TEST
+
+START_TEST(a_log_line_shares_the_commit_of_its_outcome)
+{
+	struct dtss_request request = rig_request(DTSS_REQUEST_LOG_APPEND);
+	const size_t commits = r.gate->commits;
+	uint64_t token;
+
+	request.u.log_append.task = id;
+	request.u.log_append.chunk = (struct dtss_log_chunk){ r.assign.fence, DTSS_LOG_STDOUT, 0, 0, "line", 4 };
+	token = rig_begin(&r, &request);
+	end_with((struct dtss_typed_outcome){ .cause = DTSS_CAUSE_EXIT });
+	ck_assert(rig_answered(&r, token, &answer) && answer.result == 0);
+	ck_assert_uint_eq(r.gate->commits, commits + 1);
+	expect_output(0, "line");
+}
+END_TEST
+
+START_TEST(only_a_run_after_a_suspension_is_resumed)
+{
+	const struct dtss_typed_outcome suspension = { .cause = DTSS_CAUSE_RELEASED,
+						       .circumstance = DTSS_CIRCUMSTANCE_SUSPENDED };
+	const struct dtss_typed_outcome unstarted = { .cause = DTSS_CAUSE_RELEASED };
+
+	ck_assert_int_eq(record(DTSS_STEP_ERROR, 1), 0);
+	for (int i = 0; i < 4; i++) {
+		end_with(i < 2 ? suspension : unstarted);
+		if (i % 2 == 1)
+			reload();
+		ck_assert(is_assigned());
+		ck_assert_uint_eq(DTSS_ASSIGN_HISTORY(&r.assign), DTSS_HISTORY_RESUMED);
+	}
+	(_i ? snooze : fail_once)();
+	ck_assert(is_assigned());
+	ck_assert_uint_eq(DTSS_ASSIGN_HISTORY(&r.assign), DTSS_HISTORY_CONTINUED);
 }
 END_TEST
 
@@ -289,7 +411,7 @@ START_TEST(an_older_worker_starts_its_own_streams)
 	ck_assert(is_assigned());
 	print(0, "new");
 	expect_steps();
-	expect_output(2, "new new ");
+	expect_output(1, "new new new ");
 	expect_output(0, "old new");
 }
 END_TEST
@@ -461,9 +583,16 @@ Suite *suite_unit_node_streams(void)
 	tcase_set_timeout(tcase, 60);
 	tcase_add_checked_fixture(tcase, set_up, tear_down);
 	tcase_add_test(tcase, a_job_with_a_step_in_every_run_keeps_two_attempts);
-	tcase_add_test(tcase, an_ordinary_job_that_snoozes_keeps_three);
+	tcase_add_test(tcase, an_ordinary_job_that_snoozes_keeps_two);
 	tcase_add_test(tcase, output_goes_after_that_of_earlier_runs_and_only_once);
-	tcase_add_test(tcase, a_run_gets_new_streams_before_the_output_reaches_its_limit);
+	tcase_add_loop_test(tcase, a_job_that_logs_and_snoozes_5000_times_keeps_every_line, NEW_WORKER,
+			    LEASE_WORKER + 1);
+	tcase_add_test(tcase, a_lease_counts_its_snoozes_until_it_logs);
+	tcase_add_test(tcase, a_full_log_drops_text_but_not_a_failure);
+	tcase_add_test(tcase, a_store_that_is_half_full_drops_logs_and_nothing_else);
+	tcase_add_test(tcase, a_store_that_is_half_full_takes_the_output_of_an_older_worker);
+	tcase_add_test(tcase, a_log_line_shares_the_commit_of_its_outcome);
+	tcase_add_loop_test(tcase, only_a_run_after_a_suspension_is_resumed, 0, 2);
 	tcase_add_test(tcase, a_run_that_has_stored_a_result_keeps_its_record);
 	tcase_add_test(tcase, an_older_worker_starts_its_own_streams);
 	tcase_add_loop_test(tcase, an_older_worker_gets_neither_new_steps_nor_their_retry, 0, 3);
