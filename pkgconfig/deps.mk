@@ -46,7 +46,7 @@ suite_groups := $(if $(filter deps,$(MAKECMDGOALS)),$(call groups_for,$(named_su
 
 wanted := $(sort $(suite_groups) $(filter deps deps-proof deps-web deps-bench deps-peers deps-containers deps-grpcurl deps-telemetry deps-raft \
 	deps-django deps-files deps-launch deps-portability deps-values deps-html deps-typescript deps-slurm-real \
-	deps-slurm deps-slurm-tools deps-wheel deps-image deps-sqlite,$(MAKECMDGOALS)))
+	deps-slurm deps-slurm-tools deps-wheel deps-image deps-sqlite deps-go,$(MAKECMDGOALS)))
 has_apt := $(shell command -v apt-get)
 others := $(filter-out $(wanted),$(MAKECMDGOALS))
 # "make deps demo" installs only what the build needs.
@@ -164,6 +164,14 @@ newest-sqlite:
 	micromamba create -qy -p $$tmp/env --override-channels -c conda-forge --no-deps libsqlite >/dev/null && \
 	cp -L $$tmp/env/lib/libsqlite3.so.0 $(TOOLS)/sqlite/ && \
 	sed -n 's/^#define SQLITE_VERSION  *"\(.*\)"/\1/p' $$tmp/env/include/sqlite3.h >$(TOOLS)/sqlite/version
+# Debian 12 has Go 1.19, which cannot compile the handler for log/slog. Go 1.21 is the first release that can.
+.PHONY: go-1.21
+deps-go: go-1.21
+go-1.21:
+	@[ ! -x $(TOOLS)/go-1.21/bin/go ] || exit 0; \
+	command -v micromamba >/dev/null || { echo 'deps: Go 1.21 comes from conda-forge; put micromamba in PATH' >&2; exit 1; }; \
+	echo 'deps: installing Go 1.21 from conda-forge in $(TOOLS)/go-1.21'; \
+	micromamba create -qy -p $(abspath $(TOOLS))/go-1.21 --override-channels -c conda-forge go-nocgo=1.21 >/dev/null
 # Debian has no SeaweedFS. Its options change between releases, so the release is pinned.
 seaweedfs:
 	@! command -v weed >/dev/null && [ ! -x $(TOOLS)/weed ] || exit 0; \

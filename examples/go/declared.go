@@ -246,6 +246,7 @@ var warningCodes = map[uint32]string{
 	352: "many_suspensions",
 	353: "unreplayed_steps",
 	354: "lost_values",
+	355: "dropped_logs",
 }
 
 var subjectNames = map[uint32]string{
@@ -363,6 +364,13 @@ const (
 	logChunkMax        = 1048576               // DTSS_LOG_CHUNK_MAX
 	assignNoSteps      = 4                     // ASSIGN_NEWS_NO_STEPS
 	assignContinued    = 8                     // ASSIGN_NEWS_CONTINUED
+	assignResumed      = 16                    // ASSIGN_NEWS_RESUMED
+	streamValues       = 10                    // DTSS_LOG_VALUES
+	streamFailure      = 11                    // DTSS_LOG_FAILURE
+	logStreamMax       = 16777216              // DTSS_LOG_STREAM_MAX
+	emitMax            = 65536                 // DTSS_EMIT_LEN_MAX
+	askValues          = 48                    // DTSS_REQUEST_VALUES
+	valuesWaitMax      = 30000                 // DTSS_VALUES_WAIT_MS_MAX
 	stepValue          = 0                     // DTSS_STEP_VALUE
 	stepError          = 1                     // DTSS_STEP_ERROR
 	stepWait           = 2                     // DTSS_STEP_WAIT
@@ -442,6 +450,8 @@ const (
 	askWorkers         = 14                    // DTSS_REQUEST_WORKERS
 	requestKey         = 1048576               // REQUEST_NEWS_KEY
 	requestSubmitter   = 2097152               // REQUEST_NEWS_SUBMITTER
+	submitterDetach    = 1                     // REQUEST_SUBMITTER_DETACH
+	submitterDurable   = 2                     // REQUEST_SUBMITTER_DURABLE
 	submitterRelease   = 10                    // REQUEST_SUBMITTER_RELEASE
 	linksHealth        = 32                    // LINKS_NEWS_HEALTH
 	linksProcesses     = 2097152               // LINKS_NEWS_PROCESSES

@@ -54,6 +54,9 @@ type Options struct {
 	// StrictSteps has no effect, because a repeated step name is always an error.
 	StrictSteps bool
 
+	// NoLogs keeps the lines of Log and NewLogHandler out of the jobs' logs. It affects neither Emit nor a panic's stack trace.
+	NoLogs bool
+
 	// Middleware wraps the handler of Work. The first element is the outermost.
 	Middleware []Middleware
 
@@ -133,8 +136,10 @@ type Task struct {
 	// then returns the existing ID, even if the other fields differ, unless that task starts later or expires sooner.
 	Unique bool
 
-	// Detach lets a handler submit the task although its own task was cancelled or has timed out, as for a cleanup.
-	// The context of the call must not be done, so pass context.WithoutCancel(ctx).
+	// Detach keeps the task alive when the Durable job that has started it is cancelled.
+	//
+	// It also lets a handler submit the task although its own task was cancelled or has timed out, as for a cleanup.
+	// The context of that call must not be done, so pass context.WithoutCancel(ctx).
 	Detach bool
 
 	// See the man page dtss_warnings(7) for these two.
@@ -546,8 +551,13 @@ func (j *Jobs) taskError(ctx context.Context, v view) *TaskError {
 }
 
 // Output returns the last attempt's output so far on stream, which is Stdout or Stderr. If the log was truncated, Output
-// returns only its beginning.
+// returns only its beginning. The log of a Go handler is on Stderr; see Log.
+//
+// If the scheduler uses tokens, only a caller who may read the payload may read the output of a task without a command.
 func (j *Jobs) Output(ctx context.Context, id uint64, stream uint32) ([]byte, error) {
+	if store := j.offlineStore(ctx, id); store != nil {
+		return store.Output(id, stream)
+	}
 	j, err := j.acting(ctx)
 	if err != nil {
 		return nil, err
@@ -579,7 +589,13 @@ func (j *Jobs) Output(ctx context.Context, id uint64, stream uint32) ([]byte, er
 
 // Cancel cancels a task. If the task is running, its worker is told to stop it. If it has finished, the error is ErrState
 // with the Reason "task_finished".
+//
+// Cancelling a Durable job also cancels the tasks that it has submitted without Task.Detach, at any depth. If it has finished,
+// Cancel succeeds if any of those have not.
 func (j *Jobs) Cancel(ctx context.Context, id uint64) error {
+	if store := j.offlineStore(ctx, id); store != nil {
+		return store.Cancel(id)
+	}
 	j, err := j.acting(ctx)
 	if err != nil {
 		return err

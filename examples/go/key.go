@@ -35,6 +35,7 @@ const (
 	newsStrict       = 1 << 51
 	newsAllow        = 1 << 52
 	newsZeros        = 1 << 57
+	newsAncestors    = 1 << 62
 )
 
 const (

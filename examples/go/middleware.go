@@ -32,7 +32,7 @@ func Current(ctx context.Context) *Attempt {
 }
 
 // Logger returns a logger like the standard one, whose messages start with the task's ID. It writes to the program's log,
-// not to the task's stderr.
+// not to the job's; Log writes to both.
 func (a *Attempt) Logger() *log.Logger {
 	if a == nil {
 		return log.Default()

@@ -66,6 +66,7 @@ func (a *Attempt) once(ctx context.Context, c *recordedCall) (*record, error) {
 	case done != nil:
 		return done, nil
 	}
+	a.output.endReplay()
 	var records []*record
 	if err = ctx.Err(); err == nil {
 		if err = a.checkUnchanged(run, c); err == nil {

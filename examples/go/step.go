@@ -121,6 +121,7 @@ func runStep[T any](ctx context.Context, s *step, f func(context.Context) (T, er
 		}
 		return value, nil
 	}
+	a.output.endReplay()
 	err = s.try(ctx, func() (err error) {
 		value, err = f(context.WithValue(ctx, stepKey{}, s.full))
 		return err

@@ -11,7 +11,7 @@ import (
 // This file tells the scheduler which attempt makes a submission, so that it can refuse one that was cancelled or superseded.
 
 const (
-	submitterLen = 8 + 8 + 1 + 4 // the encoded task, fencing token and detach flag, and no step
+	submitterLen = 8 + 8 + 1 + 4 // the encoded task, fencing token and flags, and no step
 	uniqueSuffix = "~dtss"       // The scheduler appends it to the key of a unique task that passes over another one.
 	snoozeAdvice = "; to run it again, return dtss.Snooze"
 )
@@ -20,6 +20,7 @@ const (
 type submitter struct {
 	task, fence uint64
 	detach      bool
+	durable     bool   // The tasks are attached to the submitter, even inside a step.
 	step        string // The scheduler executes the request once for this step of the task.
 }
 
@@ -38,6 +39,7 @@ func (j *Jobs) ownAttempt(ctx context.Context) *Attempt {
 // submitterOf returns the submitter of these tasks, which must agree on Detach because they are accepted together.
 func (j *Jobs) submitterOf(ctx context.Context, step string, tasks []Task) (submitter, error) {
 	from := j.submitterFor(ctx, step)
+	from.durable = j.ownAttempt(ctx).isDurable()
 	for i := range tasks {
 		if from.detach = tasks[0].Detach; tasks[i].Detach != from.detach {
 			return from, fail(ErrInvalid.Code, "Detach is set for only some of the tasks; submit those in a call of their own")
@@ -52,6 +54,18 @@ func (j *Jobs) submitterFor(ctx context.Context, step string) submitter {
 		return submitter{task: a.Task, fence: a.Fence, step: step}
 	}
 	return submitter{}
+}
+
+// parentInTx returns the task to which a task of a transaction is attached, or 0 if that task is independent.
+func (j *Jobs) parentInTx(ctx context.Context, t *Task) uint64 {
+	a := j.ownAttempt(ctx)
+	if a == nil || t.Detach {
+		return 0
+	}
+	if a.isDurable() || a.isAttached {
+		return a.Task
+	}
+	return 0
 }
 
 // askFrom is like ask for a submission or a send.
@@ -84,11 +98,14 @@ func (s submitter) encode(w *writer) {
 	w.u32(noNews | requestSubmitter)
 	w.u64(s.task)
 	w.u64(s.fence)
+	flags := uint8(0)
 	if s.detach {
-		w.u8(1)
-	} else {
-		w.u8(0)
+		flags |= submitterDetach
 	}
+	if s.durable {
+		flags |= submitterDurable
+	}
+	w.u8(flags)
 	w.given(s.step)
 }
 

@@ -83,7 +83,8 @@ func (r rejection) As(target any) bool   { return errors.As(r.kind, target) }
 // SubmitTx submits a task as part of tx: the scheduler accepts it exactly once if tx commits, and never if tx rolls back.
 // The transaction must be in the PostgreSQL database of the scheduler's store.
 // Do not use tx concurrently. After ErrInvalid, ErrTooBig or ErrDenied it is still usable; after other errors, roll it back.
-// A Durable handler must call it inside a step, and commit there.
+// A Durable handler must call it inside a step, and commit there. Unless Detach is set, the task of such a handler, or of one
+// of its descendants, is cancelled with its ancestors.
 //
 // For a transaction of pgx, use SubmitPgx.
 func (j *Jobs) SubmitTx(ctx context.Context, tx *sql.Tx, t Task) (Ref, error) {
@@ -139,6 +140,9 @@ func (j *Jobs) prepareTx(ctx context.Context, given []Task) (tasks []Task, texts
 		}
 		if err != nil {
 			return nil, nil, atTask(tasks, i, err)
+		}
+		if parent := j.parentInTx(ctx, &tasks[i]); parent != 0 {
+			texts[i] = withParent(texts[i], parent)
 		}
 		if size += len(texts[i]) + len(tasks[i].Payload); size > frameMax && i > 0 {
 			return nil, nil, fail(ErrTooBig.Code, "the tasks have more than %d bytes in total; use several calls", frameMax)
@@ -313,6 +317,11 @@ func (j *Jobs) checkStore(ctx context.Context, tx rowQuery, call string) error {
 			call, j.schema(), theirs, j.path)
 	}
 	return nil
+}
+
+// withParent adds the member "parent" to the result of Task.json, which always has other members.
+func withParent(task string, parent uint64) string {
+	return fmt.Sprintf(`{"parent":%d,%s`, parent, task[len("{"):])
 }
 
 // json returns the task, without its payload, in the form that dtss.submit() takes.

@@ -128,6 +128,7 @@ func (a *Attempt) await(ctx, run context.Context, w waitRequest) (*record, error
 
 // decide asks the scheduler about a wait that has no record. It returns the record to store, or suspends the job.
 func (a *Attempt) decide(ctx, run context.Context, w waitRequest) (*record, error) {
+	a.output.endReplay()
 	activity := a.flow.currentActivity()
 	var err error
 	w.Timeout, err = timeoutWithin(ctx, w.Timeout)

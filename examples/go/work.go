@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"runtime/debug"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -56,12 +55,11 @@ type Attempt struct {
 	book      book
 	scope     scope
 	flow      flow
-	logMu     sync.Mutex
-	logged    uint64 // bytes in its stderr log
-	isCheck   bool   // It evaluates a condition, or is the check of a sensor.
-	stored    bool   // Output or steps may be stored under its fencing token.
-	state     uint8  // of an attempt
-	stop      uint8  // the cause for which it is to stop; 0: it is not
+	output    output
+	isCheck   bool  // It evaluates a condition, or is the check of a sensor.
+	stored    bool  // Output or steps may be stored under its fencing token.
+	state     uint8 // of an attempt
+	stop      uint8 // the cause for which it is to stop; 0: it is not
 	cancel    context.CancelFunc
 	ended     chan struct{}
 	orphan    bool // of a store that is not there any more
@@ -86,6 +84,7 @@ type Attempt struct {
 	stalled  int32 // 1: An outage has delayed a step or an input.
 	passedOn int32 // 1: A value has declined the task, even if the handler does not wrap that error.
 
+	isAttached  bool // Cancelling one of its ancestors cancels the task.
 	interrupted bool // The handler used its context, which was cancelled before it returned.
 }
 
@@ -296,7 +295,7 @@ func (w *worker) run(ctx context.Context, a *Attempt, handle Handler) {
 			w.declines.note(a, f.message, time.Now())
 		}
 		w.handled(a, took)
-		if f == nil && result != nil {
+		if f = a.finishOutput(f); f == nil && result != nil {
 			f = describe(w.leaveResult(a, result))
 		}
 		w.j.mu.Lock()
@@ -319,7 +318,7 @@ func (a *Attempt) call(ctx context.Context, handle Handler, finish func([]byte, 
 				where = fmt.Sprintf(" in a method of the handler's error (%T)", err)
 			}
 			f = describe(fmt.Errorf("panic%s: %v", where, value))
-			a.log(ctx, fmt.Sprintf("%s\n\n%s", f.message, debug.Stack()))
+			a.logFailure(fmt.Sprintf("%s\n\n%s", f.message, debug.Stack()))
 		}
 		finish(result, a.conclude(ctx, f))
 	}()
@@ -358,21 +357,6 @@ func describe(err error) *failure {
 	}
 	f.outage, f.signalled = decision == nil && isOutage(err), isSignalled(err)
 	return f
-}
-
-// log appends text to the attempt's stderr. The text is lost if the scheduler does not respond within StopWait.
-func (a *Attempt) log(ctx context.Context, text string) {
-	if a.offline != nil {
-		a.offline.Log(text)
-		return
-	}
-	ctx, cancel := context.WithTimeout(ctx, a.jobs.options.StopWait)
-	defer cancel()
-	a.logMu.Lock()
-	defer a.logMu.Unlock()
-	if a.store(ctx, Stderr, a.logged, []byte(text)) == nil {
-		a.logged += uint64(len(text))
-	}
 }
 
 // store appends to one of the attempt's streams.

@@ -438,6 +438,7 @@ func (w *worker) assigned(r *reader, from time.Time) {
 		} else if news&assignContinued != 0 {
 			a.book.history = historyContinued
 		}
+		a.output.isReplaying = news&assignResumed != 0
 	}
 	if r.bad || w.handle == nil || w.err != nil || w.orphans > 0 || incarnation != w.incarnation || epoch < w.epoch ||
 		a.Fence <= w.fence || !time.Now().Before(w.term(a)) {
@@ -476,7 +477,7 @@ func (w *worker) assigned(r *reader, from time.Time) {
 // specified takes what a handler needs to know of a specification.
 func (a *Attempt) specified(r *reader) {
 	t, owner, mask := decodeOwnedTask(r)
-	a.isCheck = mask&newsChecks != 0
+	a.isCheck, a.isAttached = mask&newsChecks != 0, mask&newsAncestors != 0
 	a.Owner, a.MaxAttempts, a.timeout, a.after = owner, t.Attempts, t.Timeout, t.After
 	a.allow = t.Allow
 	if t.Unique {

@@ -20,7 +20,9 @@ package dtsstest
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
+	"strings"
 	"sync"
 	"time"
 
@@ -55,6 +57,10 @@ type Job struct {
 	// The family's lock guards these.
 	state        dtss.State
 	children     []*Job
+	isAttached   bool               // Cancelling its parent cancels it.
+	cancelReason string             // "" unless it was cancelled
+	interrupt    context.CancelFunc // nil unless an attempt is running
+	streams      []stream           // one for each attempt after which the output starts over
 	mailbox      mailbox
 	waits        map[string]*pendingWait
 	suspendedFor *pendingWait
@@ -62,7 +68,7 @@ type Job struct {
 
 // A Result describes one attempt.
 type Result struct {
-	State     dtss.State    // of the task afterwards: Succeeded, Failed, Delayed, or Ready after a crash
+	State     dtss.State    // of the task afterwards: Succeeded, Failed, Cancelled, Delayed, or Ready after a crash
 	Value     []byte        // the handler's result
 	Err       error         // the handler's error
 	Snoozed   bool          // The handler returned the error of dtss.Snooze.
@@ -73,8 +79,9 @@ type Result struct {
 	Progress  []dtss.Progress
 	Submitted []dtss.Task
 	Sent      []Sent
-	Stderr    string   // warnings, and the stack trace of a panic
-	Warnings  []string // the codes of Attempt.Warn, each once
+	Emitted   []json.RawMessage // the values of dtss.Emit, without those of a replay
+	Stderr    string            // the lines of dtss.Log and dtss.NewLogHandler likewise, and the stack trace of a panic
+	Warnings  []string          // the codes of Attempt.Warn, each once
 }
 
 // New returns a job that has not run yet. To include middleware, wrap the handler with dtss.Chain.
@@ -105,7 +112,7 @@ func Call[In, Out any](ctx context.Context, kind dtss.Kind[In, Out], in In) (out
 // the handler's context is cancelled, and whatever the handler does afterwards is not stored.
 func (j *Job) CrashAfter(step string) { j.crashes[step] = true }
 
-// Run makes attempts until the task has succeeded or failed, and returns the last one. It gives up after 10,000 attempts,
+// Run makes attempts until the task has finished, and returns the last one. It gives up after 10,000 attempts,
 // or when ctx is done. It also returns while the job is suspended, if only a message from the test could resume it.
 func (j *Job) Run(ctx context.Context) Result {
 	for n := 1; ; n++ {
@@ -116,7 +123,7 @@ func (j *Job) Run(ctx context.Context) Result {
 	}
 }
 
-// Attempt makes one attempt. If the task has already succeeded or failed, Attempt returns the last result again.
+// Attempt makes one attempt. If the task has already finished, Attempt returns the last result again.
 //
 // If the job is suspended, Attempt first runs its children and skips time until the wait ends, so a wait for a message that
 // has not been sent times out. If the wait cannot end, the job is replayed and suspends again.
@@ -128,15 +135,15 @@ func (j *Job) Attempt(ctx context.Context) Result {
 func (j *Job) attempt(ctx context.Context) Result {
 	j.running.Lock()
 	defer j.running.Unlock()
-	if n := len(j.Results); n > 0 && j.Results[n-1].State >= dtss.Succeeded {
-		return j.Results[n-1]
+	t, testCtx := j.task, ctx
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	if !j.begin(cancel) {
+		return j.Results[len(j.Results)-1]
 	}
 	if j.failedDependency() != nil {
 		return j.conclude(Result{State: dtss.Skipped}, nil)
 	}
-	t, testCtx := j.task, ctx
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
 	if t.Timeout > 0 {
 		var release context.CancelFunc
 		ctx, release = context.WithTimeout(ctx, t.Timeout)
@@ -149,6 +156,7 @@ func (j *Job) attempt(ctx context.Context) Result {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	r := s.result
+	r.Stderr = s.log.String()
 	r.Value, r.Err, r.Submitted, r.Sent = value, err, s.recorder.Tasks(), s.recorder.Messages()
 	if s.over {
 		r.State, r.Value, r.Err = dtss.Ready, nil, ErrCrashed
@@ -163,11 +171,22 @@ func (j *Job) attempt(ctx context.Context) Result {
 	return j.conclude(r, s.suspendedFor)
 }
 
+// begin notes that an attempt starts. It returns false if the task has finished.
+func (j *Job) begin(interrupt context.CancelFunc) bool {
+	j.family.mu.Lock()
+	defer j.family.mu.Unlock()
+	if j.state >= dtss.Succeeded {
+		return false
+	}
+	j.interrupt = interrupt
+	return true
+}
+
 // count sets the number of the next attempt.
 func (j *Job) count(r Result, hasAppended bool) {
 	if !r.Snoozed && !r.Suspended {
 		j.number, j.continues = j.number+1, false
-	} else if !j.continues && (r.Suspended || hasAppended || r.Stderr != "") {
+	} else if !j.continues && (r.Suspended || hasAppended || r.Stderr != "" || len(r.Emitted) > 0) {
 		j.number, j.continues = j.number+1, true
 	}
 }
@@ -176,7 +195,12 @@ func (j *Job) count(r Result, hasAppended bool) {
 func (j *Job) conclude(r Result, wait *pendingWait) Result {
 	j.family.mu.Lock()
 	defer j.family.mu.Unlock()
-	j.Results, j.state, j.suspendedFor = append(j.Results, r), r.State, nil
+	if j.cancelReason != "" {
+		r.State, r.Value, r.Err = dtss.Cancelled, nil, context.Canceled
+		r.Snoozed, r.Suspended, r.Awaiting, r.Delay = false, false, "", 0
+	}
+	j.addOutput(r)
+	j.Results, j.state, j.suspendedFor, j.interrupt = append(j.Results, r), r.State, nil, nil
 	if r.Suspended {
 		j.suspendedFor = wait
 	}
@@ -214,6 +238,7 @@ type store struct {
 	cancel       context.CancelFunc
 	mu           sync.Mutex
 	result       Result
+	log          strings.Builder
 	recorder     Recorder
 	suspendedFor *pendingWait // The family's lock guards it.
 	isDurable    bool
@@ -245,6 +270,9 @@ func (s *store) UniqueKey() string {
 }
 
 func (s *store) IsCancelled() bool {
+	if s.job.isCancelled() {
+		return true
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.wasCancelled || (!s.over && s.testCtx.Err() != nil)
@@ -261,12 +289,12 @@ func (s *store) MarkDurable() {
 // submit records a task. Its ID is unique in the family if a later run may use it, and otherwise only in the attempt.
 func (s *store) submit(t dtss.Task) (id uint64, duplicate bool) {
 	s.mu.Lock()
-	isShared := s.isDurable || s.job.family.handler != nil
+	isDurable := s.isDurable
 	s.mu.Unlock()
-	if !isShared {
+	if !isDurable && s.job.family.handler == nil {
 		return s.recorder.add(t)
 	}
-	if id, duplicate = s.job.family.submit(s.job, t); !duplicate {
+	if id, duplicate = s.job.family.submit(s.job, t, isDurable); !duplicate {
 		s.recorder.add(t)
 	}
 	return id, duplicate
@@ -294,12 +322,6 @@ func (s *store) Append(records []byte, completed []string) error {
 		}
 	}
 	return nil
-}
-
-func (s *store) Log(text string) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.result.Stderr += text
 }
 
 func (s *store) Progress(done, total uint64, message string) {

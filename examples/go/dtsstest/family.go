@@ -32,22 +32,47 @@ func (j *Job) Elapsed() time.Duration {
 	return j.family.now
 }
 
+// Children returns the tasks that the job has submitted so far. For a job that is not durable, that needs RunChildren.
+func (j *Job) Children() []*Job {
+	j.family.mu.Lock()
+	defer j.family.mu.Unlock()
+	return append([]*Job(nil), j.children...)
+}
+
+// State returns the state of the task after its last attempt. It is Ready before the first one.
+func (j *Job) State() dtss.State {
+	j.family.mu.Lock()
+	defer j.family.mu.Unlock()
+	return j.state
+}
+
+// job returns the job with this ID, or nil.
+func (f *family) job(id uint64) *Job {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.jobs[id]
+}
+
+func (s *store) Has(id uint64) bool { return s.job.family.job(id) != nil }
+
 // add creates a job. The caller holds the lock, unless the family is new.
 func (f *family) add(id uint64, handler dtss.Handler, task dtss.Task) *Job {
 	if task.Queue = queueOf(task); task.Attempts == 0 {
 		task.Attempts = 1
 	}
-	f.jobs[id] = &Job{family: f, id: id, handler: handler, task: task, number: 1, crashes: map[string]bool{},
+	f.jobs[id] = &Job{family: f, id: id, handler: handler, task: task, number: 1, state: dtss.Ready, crashes: map[string]bool{},
 		mailbox: mailbox{keys: map[string]bool{}}, waits: map[string]*pendingWait{}}
 	return f.jobs[id]
 }
 
 // submit adds a child of the parent, unless its key is in use.
-func (f *family) submit(parent *Job, t dtss.Task) (id uint64, duplicate bool) {
+func (f *family) submit(parent *Job, t dtss.Task, isParentDurable bool) (id uint64, duplicate bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if id, duplicate = f.submitted.add(t); !duplicate {
-		parent.children = append(parent.children, f.add(id, f.handler, t))
+		child := f.add(id, f.handler, t)
+		child.isAttached = !t.Detach && (isParentDurable || parent.isAttached)
+		parent.children = append(parent.children, child)
 	}
 	return id, duplicate
 }
@@ -140,9 +165,10 @@ func (j *Job) failedDependency() *Job {
 
 // finish runs a submitted task and its dependencies to their end. It returns nil if the task cannot get there.
 func (f *family) finish(ctx context.Context, id uint64) *Job {
-	f.mu.Lock()
-	j := f.jobs[id]
-	f.mu.Unlock()
+	j := f.job(id)
+	if j != nil && j.State() >= dtss.Succeeded {
+		return j
+	}
 	if j == nil || id == rootID || j.handler == nil {
 		return nil
 	}
@@ -170,6 +196,8 @@ func (j *Job) outcome() *dtss.TaskError {
 	switch last.State {
 	case dtss.Succeeded:
 		e.ReasonCode = "succeeded"
+	case dtss.Cancelled:
+		e.ReasonCode = j.cancelReason
 	case dtss.Skipped:
 		e.ReasonCode, e.Cause = "dependency", j.failedDependency().outcome()
 	default:

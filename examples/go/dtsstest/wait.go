@@ -47,7 +47,7 @@ func (j *Job) deliver(e offline.Envelope) error {
 		return nil
 	}
 	if j.state >= dtss.Succeeded {
-		return offline.Refuse(dtss.ErrState, "task_finished", fmt.Sprintf("task %d has already finished", j.id))
+		return j.finishedError()
 	}
 	size := weight(e)
 	for _, m := range box.unread {

@@ -21,8 +21,26 @@ type Store interface {
 	IsCancelled() bool
 	Allow() []string
 	Warn(code string)
-	Log(text string)
+	IsResumed() bool // The last run was suspended.
+	Log(lines string)
+	Emit(line string)
 	Progress(done, total uint64, message string)
+
+	// Has reports whether the task is the tested job or one that it has started. The other methods need such a task.
+	Has(id uint64) bool
+	Cancel(id uint64) error
+	Output(id uint64, stream uint32) ([]byte, error)
+	ReadValues(id uint64, attempt uint32, offset uint64) (Page, error)
+}
+
+// A Page is a struct dtss_values_page.
+type Page struct {
+	Attempt      uint32
+	Offset       uint64
+	HasRestarted bool
+	HasEnded     bool
+	State        uint8
+	Data         []byte
 }
 
 // RecorderKey is the context key of a func(dtss.Task) (id uint64, duplicate bool), which receives submitted tasks.
@@ -79,6 +97,9 @@ var Refuse func(kind error, reason, text string) error
 
 // Decision returns the *dtss.Decision that applies to a handler's error. The pointer is nil if there is none.
 var Decision func(err error) any
+
+// Deliver calls a func(dtss.StreamEvent) error for each event of the page.
+var Deliver func(page Page, each any)
 
 // Decode reads a result as package dtss does.
 var Decode func(text []byte, into any) error
