@@ -445,6 +445,8 @@
 	X(SIM_PROBE_CHILD_REPEATED, "a repeated submit found its children")                                            \
 	X(SIM_PROBE_CHILDREN_JOINED, "a durable job read the results of its children")                                 \
 	X(SIM_PROBE_DURABLE_RETRIED, "a durable job was retried by hand")                                              \
+	X(SIM_PROBE_VALUES_CONTINUED, "a reader got the values of a resumed run")                                      \
+	X(SIM_PROBE_VALUES_RESTARTED, "a reader of values was told of a restart")                                      \
 	X(SIM_PROBE_CANCELLED_RETRIED, "a cancelled durable job was retried")                                          \
 	X(SIM_PROBE_DESCENDANT_CANCELLED, "a job in the middle of a tree was cancelled")                               \
 	X(SIM_PROBE_LATE_CHILD_REFUSED, "a submit below a cancelled job was refused")                                  \

@@ -14,6 +14,7 @@
  *      handler.c    one run of a job
  *      operator.c   the programs, and the requests from outside
  *      invariant.c  S31 and S76 to S80
+ *      emit.c       emitted values, their readers, and S83
  *      family.c     further descendants, and S81
  */
 #define DURABLE_JOBS 3
@@ -22,6 +23,8 @@
 #define DURABLE_DESCENDANTS 24
 #define DURABLE_DESCENDANT_PAYLOAD_LEN 2                     /* the indices of its job and of itself */
 #define DURABLE_UNFINISHED ((1u << DTSS_TASK_SUCCEEDED) - 1) /* a set of states */
+#define DURABLE_EMITTERS 64                                  /* the runs of one job that emit values */
+#define DURABLE_VALUE_LEN 4
 #define DURABLE_WORKERS 2
 #define DURABLE_SLOTS 2
 #define DURABLE_STREAM_MAX 1024
@@ -68,6 +71,22 @@ struct durable_stream {
 	size_t len;
 };
 
+/* A run that has begun to emit values. */
+struct durable_emitter {
+	uint64_t fence;
+	uint32_t acknowledged;
+	int has_paused; /* It has tried to report a snooze or a suspension. */
+};
+
+struct durable_reader {
+	struct dtss_values_read cursor;
+	uint32_t seen[DURABLE_EMITTERS];    /* the number of values from each run */
+	const struct durable_emitter *last; /* of the last value, or NULL after a restart */
+	uint64_t last_fence;                /* of the last value */
+	uint32_t restarts;
+	int has_ended;
+};
+
 struct durable_job {
 	struct durable_op ops[DURABLE_OPS];
 	dtss_task_id first; /* 0: its submission has not been acknowledged. */
@@ -82,6 +101,9 @@ struct durable_job {
 	int may_be_cancelled;           /* Its cancellation has been requested, so its children may have no results. */
 	int is_cancelled;               /* That has been acknowledged, and no retry has been requested since. */
 	int is_retry_due;               /* The operator repeats a retry until it is acknowledged. */
+	struct durable_emitter emitters[DURABLE_EMITTERS];
+	size_t emitter_count;
+	struct durable_reader reader;
 };
 
 struct durable_descendant {
@@ -100,7 +122,8 @@ enum durable_stage {
 	DURABLE_FREE,
 	DURABLE_READING,
 	DURABLE_REPLAYING,
-	DURABLE_ASKING,   /* The operation's own request is due or under way. */
+	DURABLE_ASKING, /* The operation's own request is due or under way. */
+	DURABLE_EMITTING,
 	DURABLE_SPAWNING, /* It submits a descendant. */
 	DURABLE_FETCHING,
 	DURABLE_RECORDING,
@@ -114,6 +137,7 @@ struct durable_run {
 	const struct durable_descendant *descendant; /* the one that runs, or NULL */
 	struct durable_descendant *planned;          /* of DURABLE_SPAWNING */
 	enum durable_stage after_spawning;
+	struct durable_emitter *emitter; /* NULL: it has emitted nothing. */
 	dtss_task_id task;
 	uint64_t fence;
 	uint32_t history;  /* enum dtss_steps_history */
@@ -133,6 +157,7 @@ struct durable_worker {
 	struct dtss_node *node; /* NULL: it does not run. */
 	uint32_t frozen_ticks;
 	struct durable_run runs[DURABLE_SLOTS];
+	uint64_t reader_tokens[DURABLE_JOBS]; /* of the requests for values that are under way, or 0 */
 };
 
 /* The operator makes one request at a time, and repeats a send until it knows the outcome. */
@@ -184,6 +209,18 @@ void durable_draw_program(struct durable *d, struct durable_job *job);
 void durable_operate(struct durable *d);
 /* Returns 1 once the operator has seen every job succeed or be cancelled. */
 int durable_is_finished(const struct durable *d);
+
+/* ---- emit.c ---- */
+
+/* Returns 1 if the run emits a value before its next operation. */
+int durable_plan_value(struct durable *d, struct durable_run *run);
+/* Returns the chunk of the run's first value that has not been acknowledged. It points to line. */
+struct dtss_log_chunk durable_next_value(const struct durable_run *run, char line[DURABLE_VALUE_LEN + 1]);
+/* Asks for the next values of each job over this worker's link, and checks a response to that. */
+void durable_read_values(struct durable *d, struct durable_worker *w);
+void durable_got_values(struct durable *d, struct durable_worker *w, const struct dtss_answer *answer);
+/* Checks what the reader of a finished job has seen, against the acknowledged values and a second reader. */
+void durable_check_values(struct durable *d, const struct durable_job *job);
 
 /* ---- family.c ---- */
 

@@ -91,6 +91,8 @@ static void handler_end(struct durable_run *run, struct dtss_attempt_facts facts
 	run->outcome.size = sizeof run->outcome;
 	DTSS_ASSERT(dtss_attempt_classify(&facts, &run->outcome) == 0);
 	run->stage = DURABLE_ENDING;
+	if (run->emitter != NULL)
+		run->emitter->has_paused = facts.control != DTSS_CONTROL_NONE;
 }
 
 static void handler_suspend(struct durable *d, struct durable_run *run)
@@ -117,7 +119,7 @@ static void handler_start_op(struct durable_run *run, struct durable_op *op)
 	else if (op->kind == DURABLE_SNOOZE)
 		handler_end(run, (struct dtss_attempt_facts){ .control = DTSS_CONTROL_SNOOZE,
 							      .delay_ms = HANDLER_SNOOZE_MS,
-							      .keeps_record = run->stored_len > 0 });
+							      .keeps_record = run->stored_len > 0 || run->emitter });
 	else if (op->kind == DURABLE_FAIL)
 		handler_end(run, (struct dtss_attempt_facts){ .exit_code = 1 });
 	else
@@ -272,6 +274,13 @@ static void handler_ask_append(struct durable *d, struct dtss_node *node, struct
 			(struct dtss_request){ .type = DTSS_REQUEST_LOG_APPEND, .u.log_append = { run->task, chunk } });
 }
 
+static void handler_ask_emit(struct durable *d, struct dtss_node *node, struct durable_run *run)
+{
+	char line[DURABLE_VALUE_LEN + 1];
+
+	handler_ask_append(d, node, run, durable_next_value(run, line));
+}
+
 static void handler_ask_op(struct durable *d, struct dtss_node *node, struct durable_run *run)
 {
 	const enum durable_op_kind kind = run->job->ops[run->at].kind;
@@ -307,7 +316,13 @@ static void handler_advance(struct durable *d, struct dtss_node *node, struct du
 		handler_ask_read(d, node, run, run->task, DTSS_LOG_STEPS);
 		break;
 	case DURABLE_REPLAYING:
-		handler_replay(d, run);
+		if (durable_plan_value(d, run))
+			run->stage = DURABLE_EMITTING;
+		else
+			handler_replay(d, run);
+		break;
+	case DURABLE_EMITTING:
+		handler_ask_emit(d, node, run);
 		break;
 	case DURABLE_ASKING:
 		handler_ask_op(d, node, run);
@@ -443,6 +458,9 @@ static void handler_answered(struct durable *d, struct dtss_node *node, struct d
 		handler_refused(d, run, answer, dtss_node_answer_reason(node, answer));
 	} else if (run->stage == DURABLE_READING) {
 		handler_got_steps(d, run, answer);
+	} else if (run->stage == DURABLE_EMITTING) {
+		run->emitter->acknowledged++;
+		run->stage = DURABLE_REPLAYING;
 	} else if (run->stage == DURABLE_SPAWNING) {
 		run->planned->task = answer->u.submit.ids[0];
 		run->stage = run->after_spawning;
@@ -490,10 +508,14 @@ void durable_work(struct durable *d, struct durable_worker *w)
 	struct dtss_answer answer = { .size = sizeof answer };
 
 	(void)dtss_node_step(w->node, d->now);
-	while (dtss_node_answer(w->node, &answer) == 1)
+	while (dtss_node_answer(w->node, &answer) == 1) {
+		durable_got_values(d, w, &answer);
 		for (struct durable_run *run = w->runs; run < w->runs + DURABLE_SLOTS; run++)
 			if (run->token == answer.token)
 				handler_answered(d, w->node, run, &answer);
+	}
+	if (w == d->workers)
+		durable_read_values(d, w);
 	for (struct durable_run *run = w->runs; run < w->runs + DURABLE_SLOTS; run++) {
 		if (run->stage == DURABLE_FREE)
 			handler_take(d, w->node, run);

@@ -217,6 +217,7 @@ void durable_check_end(struct durable *d)
 	for (struct durable_job *job = d->jobs; job < d->jobs + DURABLE_JOBS; job++) {
 		invariant_read_steps(d, job);
 		invariant_check_unread(d, job);
+		durable_check_values(d, job);
 	}
 	if (dtss_sched_check(dtss_node_sched(d->scheduler), &violation, 1) > 0)
 		sim_violate(d->sim, "S76", "the engine's own check fails after durable jobs", 0, 0);

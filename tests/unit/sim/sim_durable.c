@@ -2,7 +2,7 @@
 #include <check.h>
 #include "sim/sim.h"
 
-/* S76, S77, S78, S79, S80, S81: simulated durable jobs keep these invariants, in all the situations that test them. */
+/* S76, S77, S78, S79, S80, S81, S83: simulated durable jobs keep these invariants, in all the situations that test them. */
 Suite *suite_unit_sim_durable(void);
 
 #define SEEDS 150
