@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Waits and messages that enter through another cell. */
+/* Waits, messages and values that enter through another cell. */
 #include <check.h>
+#include <string.h>
 #include "node/kernel/node.h"
 #include "support/cells/cell_net.h"
 
@@ -88,6 +89,28 @@ START_TEST(a_wait_goes_to_the_cell_of_its_job)
 }
 END_TEST
 
+START_TEST(a_reader_waits_for_values_in_the_cell_of_its_job)
+{
+	const struct dtss_values_read read = { .size = sizeof read, .task = job, .wait_ms = DTSS_VALUES_WAIT_MS_MAX };
+	struct dtss_request append = { .type = DTSS_REQUEST_LOG_APPEND };
+	struct dtss_work work;
+
+	for (int i = 0; dtss_node_take(net.cells[2].node, net_now(&net), &work) != 1; i++) {
+		ck_assert_int_lt(i, 100);
+		net_pass(&net, 10);
+	}
+	(void)net_begin(&net, 0, &(struct dtss_request){ .type = DTSS_REQUEST_VALUES, .u.values = &read });
+	net_pass(&net, 1000);
+	net_break(&net, 0, 2);
+	net_pass(&net, 1000);
+	append.u.log_append.task = job;
+	append.u.log_append.chunk = (struct dtss_log_chunk){ work.fence, DTSS_LOG_VALUES, 0, 0, "42\n", 3 };
+	ck_assert_int_eq(net_ask(&net, 1, &append, &answer), 0);
+	ck_assert_int_eq(net_await(&net, 0, &answer), 0);
+	ck_assert(answer.u.values->len == 3 && memcmp(answer.u.values->data, "42\n", 3) == 0);
+}
+END_TEST
+
 Suite *suite_unit_cell_mail(void)
 {
 	Suite *suite = suite_create("unit/cell_mail");
@@ -98,6 +121,7 @@ Suite *suite_unit_cell_mail(void)
 	tcase_add_test(tcase, a_key_is_missing_only_if_every_cell_says_so);
 	tcase_add_test(tcase, the_error_of_another_cell_does_not_hide_a_delivery);
 	tcase_add_test(tcase, a_wait_goes_to_the_cell_of_its_job);
+	tcase_add_test(tcase, a_reader_waits_for_values_in_the_cell_of_its_job);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }

@@ -539,6 +539,28 @@ START_TEST(a_reader_sees_no_message_in_any_page)
 }
 END_TEST
 
+START_TEST(a_reader_sees_the_output_of_commands_only)
+{
+	static const struct dtss_principal reader = { .size = sizeof reader, .name = "r", .role = DTSS_ROLE_READER };
+	static const char *const argv[] = { "true" };
+	const struct dtss_task_spec command = { .size = sizeof command, .argv = argv, .argc = 1 };
+	struct dtss_request request = rig_request(DTSS_REQUEST_LOG_READ);
+
+	request.principal = &reader;
+	request.u.log_read.chunk = (struct dtss_log_chunk){ .stream = DTSS_LOG_STDERR, .len = 1 };
+	request.u.log_read.task = rig_local_submit(&r, &command);
+	ck_assert_int_eq(rig_ask(&r, &request, &answer), 0);
+	end_with((struct dtss_typed_outcome){ .cause = DTSS_CAUSE_EXIT });
+	rig_pass(&r, 10);
+	request.u.log_read.task = id;
+	ck_assert_int_eq(rig_ask(&r, &request, &answer), DTSS_E_DENIED);
+	ck_assert_str_eq(answer.problem.expected, "you need the role admin, operator or submitter to read a job's log, "
+						  "which may show its payload, but \"r\" has the role reader");
+	request.u.log_read.chunk.stream = DTSS_LOG_VALUES;
+	ck_assert_int_eq(rig_ask(&r, &request, &answer), DTSS_E_INVALID);
+}
+END_TEST
+
 START_TEST(an_append_after_removed_steps_is_refused)
 {
 	const dtss_task_id first = id;
@@ -601,6 +623,7 @@ Suite *suite_unit_node_streams(void)
 	tcase_add_test(tcase, an_ended_run_cannot_append_to_the_stream_that_it_continued);
 	tcase_add_test(tcase, the_limits_refuse_an_append_and_lose_nothing);
 	tcase_add_loop_test(tcase, a_reader_sees_no_message_in_any_page, 0, 2);
+	tcase_add_test(tcase, a_reader_sees_the_output_of_commands_only);
 	tcase_add_test(tcase, an_append_after_removed_steps_is_refused);
 	tcase_add_test(tcase, retention_keeps_the_steps_that_a_waiting_retry_inherits);
 	suite_add_tcase(suite, tcase);
