@@ -111,6 +111,25 @@ START_TEST(the_gate_opens_after_the_last_member_of_the_last_release_has_left)
 }
 END_TEST
 
+START_TEST(values_are_refused_beside_the_last_release_but_logs_are_not)
+{
+	struct dtss_request request = { .size = sizeof request, .type = DTSS_REQUEST_LOG_APPEND };
+	struct dtss_work work;
+
+	ck_assert_int_eq(peer_submit(&p, a, "job", NULL), 0);
+	for (int i = 0; dtss_node_take(a->node, peers_now(&p), &work) != 1; i++) {
+		ck_assert_int_lt(i, 100);
+		peers_pass(&p, 10);
+	}
+	request.u.log_append.task = work.task;
+	request.u.log_append.chunk = (struct dtss_log_chunk){ work.fence, DTSS_LOG_VALUES, 0, 0, "1\n", 2 };
+	ck_assert_int_eq(node_call(a->node, peers_now(&p), &request, NULL), DTSS_E_UNSUPPORTED);
+	request.u.log_append.chunk.stream = DTSS_LOG_STDERR;
+	ck_assert_int_eq(node_call(a->node, peers_now(&p), &request, NULL), 0);
+	ck_assert(!has_marker(a, RECORD_VALUE_RELEASE_10));
+}
+END_TEST
+
 START_TEST(the_gate_stays_open_after_a_failover_and_if_an_old_member_registers)
 {
 	struct peer *c = peers_start(&p, 2);
@@ -272,6 +291,7 @@ Suite *suite_unit_node_gate(void)
 	tcase_add_checked_fixture(upgrade, start_beside_last_release, teardown);
 	tcase_add_test(upgrade, the_gate_opens_after_the_last_member_of_the_last_release_has_left);
 	tcase_add_test(upgrade, the_gate_stays_open_after_a_failover_and_if_an_old_member_registers);
+	tcase_add_test(upgrade, values_are_refused_beside_the_last_release_but_logs_are_not);
 	tcase_add_test(upgrade, an_outage_of_the_store_restarts_the_wait);
 	tcase_add_checked_fixture(other, setup, teardown);
 	tcase_add_test(other, a_new_cluster_does_not_wait);
