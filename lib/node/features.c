@@ -181,6 +181,7 @@ static void features_unload(struct dtss_node *n)
 	node_pending_forget(n);
 	node_values_wake_all(n);
 	(void)WITH_ACCESS(node_audit_forget(n));
+	(void)WITH_CELLS(cell_announce_forget(n));
 }
 
 /* ---- a round ---- */

@@ -90,6 +90,8 @@ int node_cells_round(struct dtss_node *n, struct dtss_time now)
 		cell_waiters_round(n, now);
 	if (n->cells != NULL)
 		cell_claims_round(n, now);
+	if (n->cells != NULL && n->calls->config.open != NULL)
+		more |= cell_announce_round(n, now);
 	for (peer = n->calls->peers; peer != NULL; peer = next) {
 		next = peer->next;
 		more |= cell_peer_round(peer, now);

@@ -2,6 +2,7 @@
 #ifndef DTSS_NODE_CELLS_H
 #define DTSS_NODE_CELLS_H
 
+#include "core/driver.h"
 #include "node/cells/set.h"
 #include "node/access/access.h"
 #include "node/server/guest.h"
@@ -23,6 +24,15 @@ struct cell_address {
 	const uint8_t *identity; /* of its store */
 };
 
+/* How far another cell has been told of this cell's cascades; see announce.c. */
+struct cell_announcer {
+	struct cascade confirmed; /* The cell has this one, and all before it. first is 0 if there is none. */
+	struct cascade last;      /* likewise, once the planned or pending request has succeeded */
+	uint64_t seq;             /* The planned request waits until this event is stored. */
+	uint64_t token;           /* of the pending request, or 0 */
+	uint64_t again_ns;        /* No request is sent before this time. */
+};
+
 struct node_cells {
 	uint64_t version;        /* of the map */
 	struct cell_set members; /* This cell is not among them while it is being added, or after its removal. */
@@ -30,6 +40,7 @@ struct node_cells {
 	uint64_t sweep_ns;       /* when to look for claims that are due; see place/claim.c */
 	char swept[DTSS_VALUE_NAME_LEN_MAX + 1]; /* the last value that was looked at; "": none */
 	struct cell_peer *peers[DTSS_CELLS_MAX];
+	struct cell_announcer announcers[DTSS_CELLS_MAX];
 };
 
 /* The node's calls to other cells (call.h), and theirs that wait here. */
@@ -62,6 +73,8 @@ void node_cells_attach(struct dtss_node *n); /* installs n->ops->cells */
 int node_cells_round(struct dtss_node *n, struct dtss_time now);
 uint64_t node_cells_next_ns(const struct dtss_node *n);
 void node_cells_close(struct dtss_node *n);
+/* announce.c: call it when the engine is unloaded, because the next one has its cascades in another order. */
+void cell_announce_forget(struct dtss_node *n);
 /* route.c: returns 1 if it has taken the request, and 0 if the request runs in this cell. */
 int node_route(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct dtss_request *request);
 

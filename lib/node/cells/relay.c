@@ -8,6 +8,8 @@ static int relay_allows_kind(const struct node_request *r, uint32_t kind)
 {
 	if (kind == RELAY_AWAIT || kind == RELAY_AWAIT_ANEW)
 		return r->sender.guest != NULL && r->principal == NULL;
+	if (kind == RELAY_CANCEL)
+		return r->sender.origin != NULL && r->principal == NULL;
 	return kind == RELAY_SERVER;
 }
 
@@ -16,7 +18,6 @@ void node_op_relay(struct dtss_node *n, struct dtss_time now, struct node_reques
 {
 	const uint32_t kind = request->u.relay.kind;
 
-	(void)now;
 	if (!relay_allows_kind(r, kind) || (request->u.relay.data == NULL && request->u.relay.len > 0)) {
 		node_answer_invalid(n, r, "relay", "kind 0 and a pointer to the data");
 		return;
@@ -27,6 +28,8 @@ void node_op_relay(struct dtss_node *n, struct dtss_time now, struct node_reques
 		node_answer(n, r, DTSS_E_NOMEM, 0);
 	else if (kind == RELAY_SERVER)
 		node_queue_push(&n->calls->relays, r);
+	else if (kind == RELAY_CANCEL)
+		cell_announce_receive(n, now, r);
 	else
 		cell_await_begin(n, r, kind);
 }

@@ -17,10 +17,15 @@
 enum relay_kind {
 	RELAY_SERVER = 0, /* for dtss_node_relayed() */
 	RELAY_AWAIT = 1,
-	RELAY_AWAIT_ANEW = 2 /* Likewise, and the earlier ones of this link return empty. */
+	RELAY_AWAIT_ANEW = 2, /* Likewise, and the earlier ones of this link return empty. */
+	RELAY_CANCEL = 3      /* see announce.c */
 };
 
 #define AWAIT_RECORD 9 /* the ID, and its state or 0 if the task has left the engine */
+
+/* announce.c */
+void cell_announce_receive(struct dtss_node *n, struct dtss_time now, struct node_request *r); /* It responds to r. */
+int cell_announce_round(struct dtss_node *n, struct dtss_time now); /* Returns 1 if it has changed the engine. */
 
 /* await.c */
 void cell_await_begin(struct dtss_node *n, struct node_request *r, uint32_t kind);

@@ -62,15 +62,15 @@ enum node_retry_cause {
 /* The state of the one operation that a request executes. Use it only through the OP_ macros below. */
 union request_op {
 	struct {
-		uint64_t map_version;  /* of the cell map when the request began to wait */
-		uint64_t conflict;     /* the task that has the key of an outbox row, but other options; or 0 */
-		size_t warn_at;        /* The search for warnings continues with this task. */
-		size_t outcome_at;     /* The outcomes of the keys of all earlier tasks have been read. */
-		size_t attached_count; /* So many outbox rows have their complete ancestors. */
+		uint64_t map_version; /* of the cell map when the request began to wait */
+		uint64_t conflict;    /* the task that has the key of an outbox row, but other options; or 0 */
+		size_t warn_at;       /* The search for warnings continues with this task. */
+		size_t outcome_at;    /* The outcomes of the keys of all earlier tasks have been read. */
 		struct dtss_submitter submitter; /* Its task is reset to 0 once a lookup has accepted it. */
 		dtss_task_id parent;             /* the submitter's task, from when it is attached or checked; or 0 */
 		int64_t parent_created_ns;       /* 0 unless a lookup has found it */
 		struct mail_submission *submission; /* NULL unless a step of a job makes the request */
+		struct row_parents *parents;        /* NULL unless it has outbox rows with a parent */
 		node_resume *looked_up;             /* continues the request after that lookup */
 		uint8_t is_follow_up; /* 1: it comes from a task, and may use the allowance of a full store. */
 		uint8_t must_exist;   /* 1: it was admitted only because all its tasks existed. */

@@ -85,3 +85,47 @@ def test_the_same_code_works_without_an_outbox(project, setting):
     project.configure(f"DTSS[{setting!r}] = True")
     project.write("shop/tasks.py", TASKS)
     project.run(SCENARIO)
+
+
+CANCELLED_TASKS = """
+    import dtss
+    from django.db import transaction
+    from dtss.django import q
+
+    jobs = []
+
+    @q.task
+    def later():
+        pass
+
+    def submit_both():
+        with transaction.atomic():
+            jobs.extend(later.options(delay=3600, detach=detach).submit() for detach in (False, True))
+
+    @q.step
+    def write():
+        submit_both()
+        q.job(dtss.current().job).cancel()
+        submit_both()
+
+    @q.task(durable=True)
+    def pipeline():
+        write()
+"""
+
+
+@pytest.mark.parametrize("on_commit", [False, True])
+def test_the_jobs_of_a_transaction_are_cancelled_with_their_parent(project, on_commit):
+    project.configure(f"DTSS['on_commit'] = {on_commit}")
+    project.write("shop/tasks.py", CANCELLED_TASKS)
+    project.run(f"""
+        pipeline.submit()
+        work("--threads", "1")
+        early, early_detached, late, late_detached = jobs
+        if {on_commit}:
+            with pytest.raises(dtss.Refused, match="cancelled"):
+                late.id
+        else:
+            assert late.info().state == "cancelled"
+        assert [job.info().state for job in (early, early_detached, late_detached)] == ["cancelled", "delayed", "delayed"]
+    """)

@@ -146,7 +146,7 @@ class Trial:
         def finished():
             task = self.schedulers.call(f"/tasks/{self.ids[n]}")[1]
             return task["state"] in ("succeeded", "failed", "quarantined") and task
-        task = until(finished, lambda: self.schedulers.call(f"/tasks/{self.ids[n]}/why"))
+        task = until(finished, lambda: self.schedulers.call(f"/tasks/{self.ids[n]}/explain"))
         assert task["state"] == "succeeded", task
         self.lost_runs += task.get("lost_count", 0)
         return self.schedulers.call(f"/tasks/{self.ids[n]}/result")[1]

@@ -21,6 +21,12 @@ void node_step_submitted(struct dtss_node *n, struct node_request *r);
 int node_rows_lack_ancestors(const struct node_request *r, const struct dtss_task_spec *specs, size_t count);
 /* Completes the ancestors, and then calls resume or fails r. The request must own its tasks, in r->deps. */
 void node_rows_attach(struct dtss_node *n, struct dtss_time now, struct node_request *r, node_resume *resume);
+/*
+ * Submits like node_engine_submit(), for a request that node_rows_attach() has prepared. A row below a cancelled job becomes a
+ * cancelled task, because its transaction has committed and its ref must resolve.
+ */
+int node_rows_submit(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+		     const struct dtss_task_spec *specs, size_t count, dtss_task_id *ids, uint8_t *known);
 
 /* --- wait_jobs.c --- */
 /* Looks up the jobs of a wait that has passed mail_wait_check(), and then decides it. */

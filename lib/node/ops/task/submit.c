@@ -76,6 +76,16 @@ int node_submit_adds(const struct dtss_node *n, const struct dtss_task_spec *spe
 	return 0;
 }
 
+static int node_submit_create(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			      const struct dtss_task_spec *specs, size_t count, dtss_task_id *ids, uint8_t *known)
+{
+	if (r->workflow != NULL)
+		return node_run_submit(n, now, r, specs, count, ids, known);
+	if (OP_SUBMIT(r).parents != NULL)
+		return node_rows_submit(n, now, r, specs, count, ids, known);
+	return node_engine_submit(n, now, specs, r->deps.hashes, count, ids, known);
+}
+
 void node_submit_run(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 		     const struct dtss_task_spec *specs, size_t count)
 {
@@ -112,8 +122,7 @@ void node_submit_run(struct dtss_node *n, struct dtss_time now, struct node_requ
 		return;
 	rc = DTSS_E_NOT_FOUND;
 	if (r->deps.specs != NULL || !retry_leads(n->sched, specs, count) || node_submit_adds(n, specs, count) == 0)
-		rc = r->workflow != NULL ? node_run_submit(n, now, r, specs, count, ids, known) :
-					   node_engine_submit(n, now, specs, r->deps.hashes, count, ids, known);
+		rc = node_submit_create(n, now, r, specs, count, ids, known);
 	if (rc == DTSS_E_NOT_FOUND && r->deps.specs == NULL) { /* Only the store has a dependency, or it was retried. */
 		if (!node_submit_keep(n, r, specs, count))
 			node_after_begin(n, now, r);

@@ -66,3 +66,21 @@ def test_a_job_with_children_in_another_cell_survives_kills():
     same((cell_of(order), set(map(cell_of, children))), (0, {1}))
     same({task["id"] for task in far.call("/tasks")["tasks"]}, {order, *children})
     same(len(cleanup.read("parts").splitlines()), 3)
+
+
+def test_a_cancellation_reaches_a_cell_that_was_down():
+    home, far = deployment(2, {"default": "0", "far": "1"}, config=CONFIG)
+    cleanup.write("jobs.py", JOBS)
+    start_worker(home, "default")
+    order = home.call("/tasks", {"handler": "order", "args": {}, "python": True})["id"]
+    home.wait_state(order, "delayed")
+    children = [task["id"] for task in far.call("/tasks?name=part")["tasks"]]
+    same(list(map(cell_of, children)), [1, 1, 1])
+    far.kill()
+    home.dtss("cancel", order)
+    home.kill()
+    far.start()
+    home.start()
+    for child in children:
+        far.wait_state(child, "cancelled")
+        same(far.call(f"/tasks/{child}")["reason"], "parent_cancelled")
