@@ -85,3 +85,41 @@ func TestADurableJobSendsInTheTransactionOfAStepOnce(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+// The root and its ordinary child each submit an attached and a detached task in a transaction.
+func TestTheTasksOfATransactionAreCancelledWithTheirAncestor(t *testing.T) {
+	_, db, _ := open(t, os.Getenv("TX_SCHEDULER"), "TX_SCHEMA", "TX_DATABASE")
+	jobs := must(dtss.Options{Schema: os.Getenv("TX_SCHEMA"), Queues: []string{"tree"}}.Open(ctx, os.Getenv("TX_SCHEDULER")))
+	defer jobs.Close()
+	written := make(chan []dtss.Ref, 2)
+	write := func(ctx context.Context) (int, error) {
+		tx := must(db.Begin())
+		refs := must(jobs.SubmitManyTx(ctx, tx, dtss.Task{Queue: "unserved"}, dtss.Task{Queue: "unserved", Detach: true}))
+		defer func() { written <- refs }()
+		return 0, tx.Commit()
+	}
+	child := dtss.Define(dtss.Task{Name: "child", Queue: "tree"}, func(ctx context.Context, _ int) (int, error) {
+		return write(ctx)
+	})
+	root := dtss.Define(dtss.Task{Name: "root", Queue: "tree"}, func(ctx context.Context, _ int) (int, error) {
+		if _, err := dtss.Step(ctx, "write", func() (int, error) { return write(ctx) }); err != nil {
+			return 0, err
+		}
+		if _, err := child.Submit(ctx, jobs, 0); err != nil {
+			return 0, err
+		}
+		return 0, dtss.Sleep(ctx, time.Hour)
+	}).Durable()
+	go jobs.Work(ctx, 2, dtss.Handlers(root, child))
+	job := must(root.Submit(ctx, jobs, 0))
+	all := [][]dtss.Ref{<-written, <-written}
+	check(t, jobs.Cancel(ctx, job.ID))
+	for _, refs := range all {
+		if got := must(jobs.Get(ctx, must(jobs.Accepted(ctx, db, refs[0])))); got.State != dtss.Cancelled {
+			t.Errorf("the attached task is %v", got.State)
+		}
+		if got := must(jobs.Get(ctx, must(jobs.Accepted(ctx, db, refs[1])))); got.State == dtss.Cancelled {
+			t.Error("the detached task was cancelled")
+		}
+	}
+}
