@@ -41,6 +41,37 @@ static void kept_ask_cell(struct dtss_node *n, struct dtss_time now, struct node
 		node_answer(n, r, DTSS_E_NOMEM, 0);
 }
 
+/* Finds the newest try of a finished parent. Its mailbox knows nothing of children from inside a step or from an outbox. */
+static void kept_parent_stored(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			       const struct dtss_store_done *done)
+{
+	struct node_expiry *expiry = OP_REMOVE(r).expiry;
+	struct node_found found;
+	uint64_t successor = 0;
+	int rc;
+
+	(void)now;
+	if (done == NULL) {
+		node_ask_task(n, r, expiry->parent, kept_parent_stored);
+		return;
+	}
+	rc = node_found_task(n, expiry->parent, done, &found);
+	expiry->is_released = rc == DTSS_E_NOT_FOUND || rc == DTSS_E_CORRUPT;
+	if (rc == 0) {
+		kept_visit_parent(r, found.view);
+		successor = found.links.successor;
+		node_found_free(n, &found);
+	}
+	if (successor > expiry->parent) {
+		expiry->parent = successor;
+		node_ask_task(n, r, successor, kept_parent_stored);
+	} else if (expiry->is_released) {
+		node_lookup(n, r);
+	} else {
+		node_remove_decline(n, r, 0);
+	}
+}
+
 static int kept_by_local_parent(const struct dtss_node *n, const struct node_request *r, uint64_t parent)
 {
 	return parent != 0 && (mail_job_unfinished(n->sched, parent) != 0 ||
@@ -57,7 +88,7 @@ static int kept_by_own_job(const struct dtss_node *n, uint64_t first)
 
 int node_jobs_keep(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct node_found *found)
 {
-	const struct node_expiry *expiry = OP_REMOVE(r).expiry;
+	struct node_expiry *expiry = OP_REMOVE(r).expiry;
 	const uint64_t parent = expiry->reason != EXPIRY_OVERFLOW ? ancestors_parent(found->view->spec) : 0;
 	const uint64_t first = node_mail_first(found->view, &found->links);
 
@@ -65,8 +96,15 @@ int node_jobs_keep(struct dtss_node *n, struct dtss_time now, struct node_reques
 		node_remove_decline(n, r, 0);
 		return 1;
 	}
-	if (parent == 0 || DTSS_TASK_CELL(parent) == n->sched_cfg.cell || n->cells == NULL || expiry->is_released)
+	if (parent == 0 || expiry->is_released)
 		return 0;
-	kept_ask_cell(n, now, r, parent);
+	if (DTSS_TASK_CELL(parent) != n->sched_cfg.cell && n->cells != NULL) {
+		kept_ask_cell(n, now, r, parent);
+		return 1;
+	}
+	if (!kept_is_by_age(r))
+		return 0;
+	expiry->parent = parent;
+	node_ask_task(n, r, parent, kept_parent_stored);
 	return 1;
 }

@@ -9,7 +9,7 @@
  * read their results. The children of a job that a retry could continue do not expire by age either. A store that is far beyond
  * its size limit does not keep children. An unfinished job that has a mailbox also keeps its earlier tries.
  *
- * Returns 1 if it has declined the removal r, which retention has requested, or has taken it over to ask the parent's cell. In
+ * Returns 1 if it has declined the removal r, which retention has requested, or has taken it over to read the parent. In
  * that case, it looks the task up again if the task may go.
  */
 int node_jobs_keep(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct node_found *found);

@@ -49,7 +49,8 @@ struct node_expiry {
 	uint8_t is_index;   /* 1: the task is an index of an array. */
 	uint8_t passes_run; /* 1: no run keeps the task. */
 	uint8_t has_awaited_chains;
-	uint8_t is_released; /* 1: its parent, which is in another cell, no longer keeps the task. */
+	uint8_t is_released; /* 1: its parent has been read, and no longer keeps the task. */
+	uint64_t parent;     /* the try of the parent that is being read from the store */
 };
 
 /* needed.c */

@@ -456,6 +456,28 @@ START_TEST(retention_keeps_children_and_awaited_jobs)
 }
 END_TEST
 
+/* The loop chooses whether the parent's second try succeeds or fails. */
+START_TEST(retention_keeps_a_child_from_inside_a_step_for_a_retry)
+{
+	dtss_task_id own;
+
+	parent.durable = 1;
+	own = submit(NULL);
+	set_retention();
+	act(DTSS_REQUEST_CANCEL, own);
+	end(1);
+	rig_pass(&r, 5 * MINUTE_MS);
+	ck_assert(exists(own));
+	(void)retry(parent.task, DTSS_STEPS_DEFAULT);
+	take();
+	end(_i);
+	rig_pass(&r, HOUR_MS + 5 * MINUTE_MS);
+	ck_assert_int_eq(exists(own), _i);
+	rig_pass(&r, 4 * HOUR_MS);
+	ck_assert(!exists(own));
+}
+END_TEST
+
 START_TEST(the_first_id_of_a_waiting_job_stays_its_address)
 {
 	const dtss_task_id first_try = parent.task;
@@ -496,6 +518,7 @@ Suite *suite_unit_node_child(void)
 	tcase_add_test(tcase, a_wait_refuses_unknown_jobs_and_the_job_itself);
 	tcase_add_loop_test(tcase, a_job_waits_only_for_its_children_and_the_tasks_that_it_may_read, 0, 2);
 	tcase_add_loop_test(tcase, retention_keeps_children_and_awaited_jobs, 0, 2);
+	tcase_add_loop_test(tcase, retention_keeps_a_child_from_inside_a_step_for_a_retry, 0, 2);
 	tcase_add_test(tcase, the_first_id_of_a_waiting_job_stays_its_address);
 	suite_add_tcase(suite, tcase);
 	return suite;
