@@ -150,7 +150,7 @@ class suspended
 {
 };
 
-/* attempt::receive() throws this after its timeout. Its code is DTSS_E_AGAIN. */
+/* attempt::receive() and node::stream() throw this after their timeout. Its code is DTSS_E_AGAIN. */
 class timed_out : public error
 {
       public:
@@ -258,7 +258,7 @@ struct task {
 	bool strict = false;            /* A warning refuses or fails the task; see dtss_warnings(7). */
 	std::uint64_t allow = 0;        /* the warnings to omit, as a set of DTSS_WARNING_BIT() */
 	std::uint32_t lost_max = 0;     /* The task is quarantined after this many lost attempts; 0: 3 */
-	bool detach = false; /* A handler may submit it although its own task was cancelled or has timed out. */
+	bool detach = false; /* It is not cancelled with its submitter, which may even be cancelled already. */
 
 	task(std::string its_name = std::string(), std::string its_payload = std::string())
 	    : name(std::move(its_name)), payload(std::move(its_payload)), priority(0), attempts(0), backoff_ms(0),
@@ -329,6 +329,13 @@ struct task_info : outcome {
 	bool has_progress = false; /* The running attempt has set the next three fields. */
 	std::uint64_t done = 0, total = 0;
 	std::string message;
+};
+
+/* An event of node::stream(). */
+struct stream_event {
+	bool is_restart;    /* The values so far were those of a failed attempt, and another attempt starts over. */
+	std::string value;  /* JSON; "" for a restart */
+	std::string cursor; /* Pass it to node::stream() to get the events after this one. */
 };
 
 /* Selects tasks for node::list(). An empty field matches every task. */
@@ -407,6 +414,7 @@ struct options {
 	std::function<void(const dtss_warning &)> on_warning;
 	std::uint64_t store_bytes_max = 0; /* as in struct dtss_app_options; it needs dtss::in_process() */
 	int prefetch = 0; /* The most short tasks that the worker holds in advance; 0: the default, -1: none. */
+	bool logs = true; /* false: attempt::log() does nothing */
 };
 
 /*
@@ -916,6 +924,7 @@ class state
 		app.lead_ms = settings.lead_ms;
 		app.store_bytes_max = settings.store_bytes_max;
 		app.prefetch = settings.prefetch;
+		app.no_logs = !settings.logs;
 		return app;
 	}
 
@@ -994,6 +1003,24 @@ class attempt : public detail::declinable<attempt>
 	void progress(std::uint64_t done, std::uint64_t total = 0, const std::string &message = std::string())
 	{
 		detail::checked([&](problem &why) { return progress(done, total, message, why), 0; });
+	}
+#endif
+	/* Adds a line to the task's log. It never waits or fails. */
+	void log(const std::string &line)
+	{
+		dtss_private_cpp_log(own_, line.data(), line.size());
+	}
+	/* Passes one JSON value of at most 64 KiB to node::stream(), without waiting. Qt has taken the name emit. */
+	void emit_value(const std::string &json, problem &why)
+	{
+		detail::call c;
+
+		c.check(dtss_private_cpp_emit(own_, json.data(), json.size(), &c), why);
+	}
+#ifdef DTSS_EXCEPTIONS
+	void emit_value(const std::string &json)
+	{
+		detail::checked([&](problem &why) { return emit_value(json, why), 0; });
 	}
 #endif
 	/* Like dtss_job_warn(). Returns false if the reason is no warning, or if the attempt already has four others. */
@@ -1534,6 +1561,32 @@ class node
 		return send(to, name, value, std::string(), why);
 	}
 
+	/* Returns the log of the task's latest attempt. */
+	std::string logs(std::uint64_t id, problem &why)
+	{
+		std::string text;
+		auto take = [&text](std::string all) { text = std::move(all); };
+		detail::call c;
+
+		c.values_to(take);
+		invoke(c, why, dtss_private_cpp_logs, id);
+		return text;
+	}
+	/*
+	 * Waits until the task has emitted values after the cursor, which is "" at first. Returns no event only once the task has
+	 * finished. DTSS_E_AGAIN: the timeout has passed.
+	 */
+	template <class Rep, class Period>
+	std::vector<stream_event> stream(std::uint64_t id, const std::string &cursor,
+					 std::chrono::duration<Rep, Period> timeout, problem &why)
+	{
+		return stream_within(id, cursor, detail::ms_of(timeout), why);
+	}
+	std::vector<stream_event> stream(std::uint64_t id, const std::string &cursor, problem &why)
+	{
+		return stream_within(id, cursor, -1, why);
+	}
+
 	task_info info(std::uint64_t id, problem &why)
 	{
 		task_info found;
@@ -1850,6 +1903,26 @@ class node
 	{
 		return detail::checked([&](problem &why) { return send(to, name, value, key, why); });
 	}
+	std::string logs(std::uint64_t id)
+	{
+		return detail::checked([&](problem &why) { return logs(id, why); });
+	}
+	template <class Rep, class Period>
+	std::vector<stream_event> stream(std::uint64_t id, const std::string &cursor,
+					 std::chrono::duration<Rep, Period> timeout)
+	{
+		return detail::checked([&](problem &why) {
+			std::vector<stream_event> events = stream(id, cursor, timeout, why);
+
+			if (why.code == DTSS_E_AGAIN)
+				throw timed_out(why);
+			return events;
+		});
+	}
+	std::vector<stream_event> stream(std::uint64_t id, const std::string &cursor = std::string())
+	{
+		return detail::checked([&](problem &why) { return stream(id, cursor, why); });
+	}
 	task_info info(std::uint64_t id)
 	{
 		return detail::checked([&](problem &why) { return info(id, why); });
@@ -1941,6 +2014,21 @@ class node
 
 		c.check(rc, why);
 		return rc;
+	}
+
+	std::vector<stream_event> stream_within(std::uint64_t id, const std::string &cursor, std::int64_t timeout_ms,
+						problem &why)
+	{
+		std::vector<stream_event> events;
+		dtss_stream_event *list = nullptr;
+		detail::call c;
+
+		invoke(c, why, dtss_private_cpp_stream, id, cursor.c_str(), timeout_ms, &list);
+		const std::unique_ptr<dtss_stream_event, void (*)(void *)> owner(list, std::free);
+
+		for (; list != nullptr; list = list->next)
+			events.push_back(stream_event{ list->type == DTSS_STREAM_RESTART, list->value, list->cursor });
+		return events;
 	}
 
 	template <class F> void send_request(dtss_request &request, F &take, problem &why)

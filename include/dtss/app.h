@@ -88,6 +88,8 @@ struct dtss_app_options {
 	uint64_t store_bytes_max;
 	/* The most short jobs that the worker holds in advance. The default is 128, and -1 turns prefetching off. */
 	int64_t prefetch;
+	/* Set to 1 to make dtss_job_log() do nothing. */
+	uint64_t no_logs;
 };
 
 /* Options for submitting a job. */
@@ -112,7 +114,7 @@ struct dtss_job_options {
 	uint64_t allow;  /* The warnings to omit, as a set of DTSS_WARNING_BIT(). */
 	/* The job is quarantined after this many lost attempts, as in crashes. At most 1000; the default is 3. */
 	uint64_t lost_max;
-	/* 1: a handler may submit this job although its own job was cancelled or has timed out, as for a cleanup. */
+	/* 1: the job is not cancelled with its submitter, which may even have been cancelled already, as for a cleanup. */
 	uint64_t detach;
 };
 
@@ -222,6 +224,20 @@ struct dtss_app_event {
 	char message[DTSS_APP_ERROR_MAX]; /* A description of the error, or "". */
 };
 
+enum dtss_stream_event_type {
+	DTSS_STREAM_VALUE = 1,  /* The job has called dtss_job_emit(). */
+	DTSS_STREAM_RESTART = 2 /* The values so far were those of a failed attempt, and another attempt starts over. */
+};
+
+/* An item of the list that dtss_app_stream() returns. */
+struct dtss_stream_event {
+	struct dtss_stream_event *next; /* The next event of the list, or NULL. */
+	uint32_t type;                  /* An enum dtss_stream_event_type. */
+	const char *value;              /* JSON, followed by a NUL byte; "" for a restart. */
+	size_t value_len;
+	char cursor[32]; /* Pass it to dtss_app_stream() to get the events after this one. */
+};
+
 /* The reasons that dtss_job_stopping() returns. */
 enum dtss_job_stop {
 	DTSS_JOB_CANCELLED = 1, /* The job was cancelled, or the attempt has lost its lease. */
@@ -306,7 +322,7 @@ DTSS_API void dtss_app_schedules_free(struct dtss_schedule_info *list);
 
 /* ---- Inspecting and controlling jobs ---- */
 
-/* After dtss_app_retry(), a job's ID stands for its newest retry except in dtss_app_get() and dtss_app_remove(). */
+/* After dtss_app_retry(), a job's ID stands for its newest retry except in dtss_app_get(), _stream() and _remove(). */
 
 /*
  * Waits for a job to finish. Returns 0 if it succeeded, DTSS_E_FAILED if it finished in another state, and DTSS_E_AGAIN
@@ -341,7 +357,17 @@ DTSS_API void dtss_job_info_free(struct dtss_job_info *info);
 /* Explains why a job is waiting or how it finished. Free the text with free(). */
 DTSS_API int dtss_app_why(struct dtss_app *app, dtss_task_id id, char **ret_text);
 
-/* Cancels an unfinished job. If it is running, dtss_job_stopping() tells its handler. */
+/* Returns the log of a job's latest attempt, followed by a NUL byte. Free it with free(). ret_len may be NULL. */
+DTSS_API int dtss_app_logs(struct dtss_app *app, dtss_task_id id, char **ret_text, size_t *ret_len);
+
+/*
+ * Waits until a job has emitted values after the cursor, which is NULL at first. Returns the number of events in the list, 0 if
+ * the job has finished and no event is left, or DTSS_E_AGAIN after the timeout. One free() frees the whole list.
+ */
+DTSS_API int dtss_app_stream(struct dtss_app *app, dtss_task_id id, const char *cursor, int timeout_ms,
+			     struct dtss_stream_event **ret_list);
+
+/* Cancels a job, and the jobs that a durable job has started. dtss_job_stopping() tells a running handler. */
 DTSS_API int dtss_app_cancel(struct dtss_app *app, dtss_task_id id);
 
 /*
@@ -432,6 +458,12 @@ DTSS_API int dtss_job_set_result(struct dtss_job *job, const void *result, size_
 /* Reports progress without writing to the disk. total may be 0 if it is unknown, and message may be NULL. */
 DTSS_API int dtss_job_progress(struct dtss_job *job, uint64_t done, uint64_t total, const char *message);
 
+/* Adds a line to the job's log, in the format of printf(). It never waits, and text that cannot be stored is no error. */
+DTSS_API int dtss_job_log(struct dtss_job *job, const char *format, ...) DTSS_PRINTF(2, 3);
+
+/* Passes one JSON value of at most 64 KiB to the job's readers, without waiting; see dtss_app_stream(). */
+DTSS_API int dtss_job_emit(struct dtss_job *job, const char *json, size_t json_len);
+
 /*
  * Stores a warning with the attempt's outcome, such as DTSS_WARNING_IGNORED_FIELD; see dtss_warnings(7). detail names
  * the field or parameter, and may be NULL. The first detail of a reason counts. DTSS_E_FULL: the attempt has four other warnings.
@@ -485,8 +517,8 @@ DTSS_API int dtss_job_snooze(struct dtss_job *job, uint64_t delay_ms);
 
 /*
  * Opens a location like dtss_app_open(), but returns only the connection, for the wire field of struct dtss_node_config.
- * Closing the connection stops the scheduler in this process, if there is one. The options tags, queues, stack_bytes
- * and failure_user do not apply.
+ * Closing the connection stops the scheduler in this process, if there is one. The options tags, queues, stack_bytes,
+ * failure_user and no_logs do not apply.
  */
 DTSS_API int dtss_app_connect(struct dtss_wire **ret_wire, const char *location,
 			      const struct dtss_app_options *options);

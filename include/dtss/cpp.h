@@ -148,7 +148,7 @@ DTSS_API int dtss_private_cpp_send(struct dtss_cpp_node *node, const struct dtss
 DTSS_API int dtss_private_cpp_trace_context(const char **ret_parent, const char **ret_state);
 
 /*
- * In the next five functions, a task that did not succeed stands for its newest retry. on_answer gets the response to each
+ * In the next six functions, a task that did not succeed stands for its newest retry. on_answer gets the response to each
  * request about those tasks, and the last one counts.
  */
 DTSS_API int dtss_private_cpp_read(struct dtss_cpp_node *node, uint64_t task, struct dtss_cpp_call *call);
@@ -162,6 +162,12 @@ DTSS_API int dtss_private_cpp_results(struct dtss_cpp_node *node, const uint64_t
 				      struct dtss_cpp_call *call);
 DTSS_API int dtss_private_cpp_cancel(struct dtss_cpp_node *node, uint64_t task, struct dtss_cpp_call *call);
 DTSS_API int dtss_private_cpp_retry(struct dtss_cpp_node *node, uint64_t task, struct dtss_cpp_call *call);
+/* Passes the log of the latest attempt to on_value. */
+DTSS_API int dtss_private_cpp_logs(struct dtss_cpp_node *node, uint64_t task, struct dtss_cpp_call *call);
+
+/* Like dtss_app_stream(), but returns 0 for any success. DTSS_E_CLOSED: the node was stopped. */
+DTSS_API int dtss_private_cpp_stream(struct dtss_cpp_node *node, uint64_t task, const char *cursor, int64_t timeout_ms,
+				     struct dtss_stream_event **ret_list, struct dtss_cpp_call *call);
 
 /* ---- workers ---- */
 
@@ -180,6 +186,10 @@ DTSS_API int dtss_private_cpp_stopping(struct dtss_cpp_attempt *attempt);
 /* Reports progress without waiting. A long message is cut off. */
 DTSS_API int dtss_private_cpp_progress(struct dtss_cpp_attempt *attempt, uint64_t done, uint64_t total,
 				       const char *message, struct dtss_cpp_call *call);
+/* These two are like dtss_job_log() and dtss_job_emit(). */
+DTSS_API void dtss_private_cpp_log(struct dtss_cpp_attempt *attempt, const char *text, size_t len);
+DTSS_API int dtss_private_cpp_emit(struct dtss_cpp_attempt *attempt, const char *json, size_t len,
+				   struct dtss_cpp_call *call);
 /* Adds a warning to the outcome. Returns 0 or an error, as dtss_job_warn() does. */
 DTSS_API int dtss_private_cpp_warn(struct dtss_cpp_attempt *attempt, uint32_t reason, const char *detail);
 /* Passes the result of each dependency to on_value, in the order of the specification. */

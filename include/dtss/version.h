@@ -25,8 +25,10 @@
 
 #if defined(__GNUC__) && __GNUC__ >= 4
 #define DTSS_NORETURN __attribute__((__noreturn__, __cold__))
+#define DTSS_PRINTF(format, first) __attribute__((__format__(__printf__, format, first)))
 #else
 #define DTSS_NORETURN
+#define DTSS_PRINTF(format, first)
 #endif
 
 #ifdef __cplusplus

@@ -18,6 +18,7 @@
 void hub_job_init(struct hub_job *job, struct hub *hub, struct hub_work *work)
 {
 	*job = (struct hub_job){ .hub = hub, .work = work, .thread = pthread_self() };
+	job->is_muted = work->history == DTSS_HISTORY_RESUMED;
 	pthread_mutex_init(&job->lock, NULL);
 }
 

@@ -31,6 +31,7 @@ struct hub_job {
 	atomic_int outages;        /* calls of the handler that have failed because of an outage */
 	atomic_int stalled;        /* 1: an outage has delayed one of its steps or inputs */
 	atomic_int interrupted;    /* 1: the handler has learned that its worker is stopping */
+	atomic_int is_muted;       /* 1: the run is repeating one whose log and values are stored */
 	pthread_mutex_t lock;      /* protects the rest, and the fields of the enclosing struct that say so */
 	struct hub_replay *replay; /* NULL until the records are needed */
 	int has_unrecorded_step;   /* 1: a step has run, but its value is too large */
@@ -135,6 +136,13 @@ int hub_job_send(struct hub_job *job, const struct dtss_send *send, const struct
 		 struct hub_problem *problem);
 /* Call it before a submission or a message that cannot be recorded. It fails the job, which may be NULL, if a resume would repeat it. */
 int hub_job_check_unrecorded(struct hub_job *job, const char *what, struct hub_problem *problem);
+
+/* ---- output/handler.c: these never wait, and write nothing while the job is muted ---- */
+
+/* Adds a line to the job's log. The text may lack its newline. */
+void hub_job_log(struct hub_job *job, const char *text, size_t len);
+/* Checks that the text is one JSON value, and emits it without its white space. Errors: as hub_write(). */
+int hub_job_emit(struct hub_job *job, const char *json, size_t len, struct hub_problem *problem);
 
 /* ---- dependency.c: these reads wait for no task, so they also work during a shutdown ---- */
 

@@ -303,6 +303,7 @@ int replay_store_deferred(struct hub_job *job, struct hub_problem *problem)
 	size_t count = 0;
 	int rc;
 
+	job->is_muted = 0;
 	if (first == NULL)
 		return 0;
 	for (const struct replay_deferred *at = first; at != NULL; at = at->next)

@@ -83,7 +83,7 @@ int replay_store_own(struct hub_job *job, const struct dtss_step_record *records
 		     struct hub_problem *problem);
 /* Keeps a copy of a record that counts only if the job goes on, such as an error. If the job fails, it is dropped. */
 int replay_defer(struct hub_job *job, const struct dtss_step_record *record, struct hub_problem *problem);
-/* Call it before anything starts that has no record yet. It does not need replay_load(). */
+/* Call it before anything starts that has no record yet, which also ends the muting. It does not need replay_load(). */
 int replay_store_deferred(struct hub_job *job, struct hub_problem *problem);
 /* The same before a snooze. It drops the refusal of a request for lack of room, which is what the job is waiting for. */
 int replay_store_before_snooze(struct hub_job *job, struct hub_problem *problem);

@@ -110,6 +110,7 @@ struct dtss_app {
 	size_t tag_count;                        /* from the options */
 	char prefetch_tag[DTSS_TAG_LEN_MAX + 1]; /* "" if prefetching is off */
 	int events_pipe[2];
+	int no_logs;                       /* the option of that name */
 	size_t stack_bytes;                /* of a worker thread; 0: the default */
 	void *failure_user;                /* NULL: no DTSS_APP_FAILED events */
 	char hub_message[HUB_MESSAGE_MAX]; /* about the response to a call; protected by the hub's lock */
@@ -202,7 +203,7 @@ int app_failure_check(struct dtss_app *app);
 void app_waiters_wake(struct dtss_app *app); /* with the lock */
 
 /* worker.c */
-/* Names the calling thread's job, if it came from the app's store. detach is the option of the submission. */
+/* Names the job whose handler or step the calling thread runs, if it came from the app's store. detach is the option of the submission. */
 struct dtss_submitter app_submitter(const struct dtss_app *app, uint64_t detach);
 struct dtss_job *app_current_job(const struct dtss_app *app); /* whose handler the calling thread runs, or NULL */
 /* Returns the job whose handler the calling thread runs, if it came from the app's store; otherwise NULL. */
@@ -228,6 +229,7 @@ int app_step_decide(struct dtss_job *job, uint32_t control, const char *message)
 /* Keeps the try from succeeding, because its function has seen a stop request and may return early. */
 void app_step_stop(struct dtss_job *job, int error);
 int app_step_set_value(struct dtss_job *job, const void *value, size_t len); /* Returns 1 or an error. */
+const struct dtss_job *app_stepping_job(void); /* whose step the calling thread runs, or NULL */
 /* Returns a copy of the record's value, with a NUL after it. job, ret_value and ret_len may be NULL. */
 int app_give_value(struct dtss_job *job, const struct dtss_step_record *record, void **ret_value, size_t *ret_len);
 

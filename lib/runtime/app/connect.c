@@ -251,6 +251,8 @@ int dtss_app_connect(struct dtss_wire **ret_wire, const char *location, const st
 		rc = app_fail(DTSS_E_INVALID,
 			      "options.tags, options.queues, options.stack_bytes and options.failure_user apply only "
 			      "to dtss_app_open()");
+	if (rc == 0 && copy.no_logs != 0)
+		rc = app_fail(DTSS_E_INVALID, "options.no_logs applies only to dtss_app_open()");
 	if (rc < 0) {
 		app_options_drop(&copy);
 		return rc;

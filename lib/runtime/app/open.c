@@ -170,6 +170,8 @@ static int app_prepare(struct dtss_app *app, const struct dtss_app_options *opti
 	if (rc == 0 && (options->prefetch < -1 || options->prefetch > DTSS_PREFETCH_MAX))
 		rc = app_fail(DTSS_E_INVALID, "options.prefetch is %" PRId64 "; expected -1 (off) to %d",
 			      options->prefetch, DTSS_PREFETCH_MAX);
+	if (rc == 0 && options->no_logs > 1)
+		rc = app_fail(DTSS_E_INVALID, "options.no_logs is %" PRIu64 "; expected 0 or 1", options->no_logs);
 	if (rc == 0 && hub_process_id(&app->pid) < 0)
 		rc = app_no_memory();
 	if (rc < 0)
@@ -177,6 +179,7 @@ static int app_prepare(struct dtss_app *app, const struct dtss_app_options *opti
 	if (options->prefetch >= 0)
 		packed_write_prefetch(app->prefetch_tag, (uint32_t)options->prefetch);
 	app->stack_bytes = (size_t)options->stack_bytes;
+	app->no_logs = options->no_logs != 0;
 	app->failure_user = options->failure_user;
 	app->tag_count = options->tag_count;
 	app->tags = app_copy_tags(options->tags, options->tag_count);

@@ -27,6 +27,11 @@ static struct app_step *app_current_step(const struct dtss_job *job)
 	return app_thread_step != NULL && app_thread_step->job == job ? app_thread_step : NULL;
 }
 
+const struct dtss_job *app_stepping_job(void)
+{
+	return app_thread_step != NULL ? app_thread_step->job : NULL;
+}
+
 int app_step_decide(struct dtss_job *job, uint32_t control, const char *message)
 {
 	struct app_step *step = app_current_step(job);

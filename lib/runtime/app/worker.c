@@ -42,12 +42,13 @@ struct hub_job *app_calling_job(const struct dtss_app *app)
 
 struct dtss_submitter app_submitter(const struct dtss_app *app, uint64_t detach)
 {
-	const struct dtss_job *job = app_thread_job;
+	const struct dtss_job *job = app_thread_job != NULL ? app_thread_job : app_stepping_job();
 	struct dtss_submitter submitter = { .detach = detach };
 
 	if (job != NULL && app_shares_store(job->app, app)) {
 		submitter.task.v = job->base.work->task;
 		submitter.fence = job->base.work->fence;
+		submitter.durable = job->base.is_durable != 0;
 	}
 	return submitter;
 }

@@ -82,6 +82,8 @@ void cpp_scope_set(const struct cpp_scope *scope);
 struct cpp_attempt *cpp_calling_attempt(const struct dtss_cpp_node *node);
 /* Returns the job of that attempt, or NULL. */
 struct hub_job *cpp_calling_job(const struct dtss_cpp_node *node);
+/* Like cpp_calling_attempt(), but also in another thread that runs one of the attempt's steps. */
+const struct cpp_attempt *cpp_submitting_attempt(const struct dtss_cpp_node *node);
 /* Fails if the calling thread runs a durable handler outside a step, because it would repeat this request. */
 int cpp_check_unrecorded(const char *what, struct dtss_cpp_call *call);
 /* Like cpp_calling_attempt(), if node itself runs that attempt. */

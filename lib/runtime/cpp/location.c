@@ -117,6 +117,7 @@ static int location_connect_app(const struct dtss_cpp_node *node, const char *lo
 	options.tags = options.queues = NULL;
 	options.tag_count = options.queue_count = 0;
 	options.prefetch = 0;
+	options.no_logs = 0;
 	rc = config->app_connect(&hub_config->wire, location, &options);
 	if (rc >= 0)
 		return 0;

@@ -54,6 +54,14 @@ struct cpp_attempt *cpp_calling_attempt(const struct dtss_cpp_node *node)
 	return scope_shares_store(attempt, node) ? attempt : NULL;
 }
 
+const struct cpp_attempt *cpp_submitting_attempt(const struct dtss_cpp_node *node)
+{
+	const struct cpp_scope *scope = cpp_scope_get();
+	const struct cpp_attempt *attempt = scope->handler != NULL ? scope->handler : scope->stepping;
+
+	return scope_shares_store(attempt, node) ? attempt : NULL;
+}
+
 struct hub_job *cpp_calling_job(const struct dtss_cpp_node *node)
 {
 	struct cpp_attempt *attempt = cpp_calling_attempt(node);

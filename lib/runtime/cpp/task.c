@@ -154,7 +154,7 @@ static int cpp_effect_request(void *ctx, const char *step, struct hub_problem *p
 	struct cpp_effect *effect = ctx;
 	struct dtss_cpp_call *call = effect->call;
 	struct dtss_submitter *submitter = &effect->request.submitter;
-	const struct cpp_attempt *caller = cpp_calling_attempt(effect->node);
+	const struct cpp_attempt *caller = cpp_submitting_attempt(effect->node);
 	const struct cpp_request request = { .hub = effect->node->hub, .call = call, .stored = &effect->stored };
 	int rc;
 
@@ -162,6 +162,7 @@ static int cpp_effect_request(void *ctx, const char *step, struct hub_problem *p
 		submitter->task.v = caller->view.task;
 		submitter->fence = caller->view.fence;
 		submitter->step = step;
+		submitter->durable = caller->job.is_durable != 0;
 	}
 	rc = cpp_request_run(request, &effect->request);
 	if (rc < 0 && call->reason == DTSS_REASON_SUBMITS_ITSELF)

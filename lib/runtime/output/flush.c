@@ -77,6 +77,8 @@ static void flush_apply_result(struct hub *h, struct hub_output *output, struct 
 	stream->is_asking = 0;
 	if (dtss_error_is_temporary(rc)) {
 		stream->retry_ns = now.mono_ns + FLUSH_RETRY_MS * NS_PER_MS;
+	} else if (rc == DTSS_E_INVALID && stream->number == DTSS_LOG_FAILURE) {
+		stream->number = DTSS_LOG_STDERR; /* compat 0.9: a leader of that release has taken over. */
 	} else if (rc < 0) {
 		flush_drop(h, output, stream, rc);
 	} else {
@@ -153,15 +155,23 @@ static uint64_t flush_stream(struct hub *h, struct hub_output *output, struct ou
 
 static uint64_t flush_output(struct hub *h, struct hub_output *output, struct dtss_time now)
 {
+	const struct output_stream *log = &output->streams[OUTPUT_STDERR];
+	struct output_stream *failure = &output->streams[OUTPUT_FAILURE];
 	uint64_t due_ns = DTSS_NEVER;
 
 	if (flush_must_spare_attempts(output))
 		flush_drop(h, output, &output->streams[OUTPUT_VALUES], DTSS_E_VERSION);
 	if (flush_must_spare_attempts(output) && !output->has_ended)
 		return DTSS_NEVER;
-	for (size_t i = 0; i < OUTPUT_STREAMS; i++)
+	for (size_t i = 0; i < OUTPUT_FAILURE; i++)
 		due_ns = flush_earlier(due_ns, flush_stream(h, output, &output->streams[i], now));
-	return due_ns;
+	if (!output->has_ended || log->sending.len > 0)
+		return due_ns;
+	if (failure->offset == 0)
+		failure->offset = log->offset;
+	if (output->history == DTSS_HISTORY_COPY) /* compat 0.9: it has no stream for failures. */
+		failure->number = DTSS_LOG_STDERR;
+	return flush_earlier(due_ns, flush_stream(h, output, failure, now));
 }
 
 /* Returns 1 if a thread has written after its job's outcome. */
@@ -238,7 +248,7 @@ static int flush_may_overlap(struct hub *h, const struct hub_end *end)
 
 	return is_success && end->output->history == DTSS_HISTORY_NONE && streams[OUTPUT_VALUES].sending.len == 0 &&
 	       flush_has_sent_all(&streams[OUTPUT_STDOUT]) && flush_has_sent_all(&streams[OUTPUT_STDERR]) &&
-	       dtss_private_send_requests(h->node);
+	       flush_has_sent_all(&streams[OUTPUT_FAILURE]) && dtss_private_send_requests(h->node);
 }
 
 /* The time of an outage does not count, because the outcome could not be stored either. */

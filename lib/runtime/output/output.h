@@ -55,7 +55,8 @@ struct output_stream {
 	struct hub_ask append;
 };
 
-enum { OUTPUT_STDOUT, OUTPUT_STDERR, OUTPUT_VALUES, OUTPUT_STREAMS };
+/* The text of a failure continues stderr, but a scheduler stores it even while it drops logs. */
+enum { OUTPUT_STDOUT, OUTPUT_STDERR, OUTPUT_VALUES, OUTPUT_FAILURE, OUTPUT_STREAMS };
 
 /* The streams of one run. It is created by the first write. */
 struct hub_output {
@@ -79,6 +80,11 @@ void hub_output_failure(struct hub *hub, uint64_t task, uint64_t fence, const ch
 struct hub_output *hub_output_detach(struct hub *hub, uint64_t fence);
 /* Frees an output that has no append under way, or whose node is closed. NULL is allowed. */
 void hub_output_free(struct hub_output *output);
+
+/* ---- read.c ---- */
+
+/* Stores a copy of the page of a DTSS_REQUEST_VALUES in the pointer at ask->out, or NULL without memory. */
+void hub_keep_values(struct hub_ask *ask, const struct dtss_answer *answer);
 
 /* ---- flush.c: call these with hub.lock ---- */
 

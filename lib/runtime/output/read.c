@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdlib.h>
 #include <string.h>
-#include "runtime/impl.h"
+#include "runtime/output/output.h"
 
 /* Reads the logs and the emitted values of any job. */
 
-static void read_keep_values(struct hub_ask *ask, const struct dtss_answer *answer)
+void hub_keep_values(struct hub_ask *ask, const struct dtss_answer *answer)
 {
 	const struct dtss_values_page *from = answer->u.values;
 	struct dtss_values_page *page = malloc(sizeof *page + from->len);
@@ -21,7 +21,7 @@ static void read_keep_values(struct hub_ask *ask, const struct dtss_answer *answ
 
 int hub_values(struct hub *h, const struct dtss_values_read *read, struct dtss_values_page **ret_page, char *message)
 {
-	struct hub_ask ask = { .keep = read_keep_values, .out = ret_page, .message = message };
+	struct hub_ask ask = { .keep = hub_keep_values, .out = ret_page, .message = message };
 	int rc;
 
 	ask.request.u.values = read;

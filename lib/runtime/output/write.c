@@ -11,7 +11,8 @@
 #define WRITE_BUFFER_MIN 256
 #define WRITE_CUT_NOTICE "\n[dtss: the log exceeds 1 MiB; the rest is not stored]\n"
 
-static const uint32_t write_stream_numbers[OUTPUT_STREAMS] = { DTSS_LOG_STDOUT, DTSS_LOG_STDERR, DTSS_LOG_VALUES };
+static const uint32_t write_stream_numbers[OUTPUT_STREAMS] = { DTSS_LOG_STDOUT, DTSS_LOG_STDERR, DTSS_LOG_VALUES,
+							       DTSS_LOG_FAILURE };
 
 /* Like the link, this falls back to DTSS_TOKEN and ignores a trailing line break. */
 int hub_outputs_init(struct hub_outputs *outputs, const char *token)
@@ -158,11 +159,11 @@ int hub_write(struct hub *h, uint64_t task, uint64_t fence, uint32_t stream, con
 	size_t index = 0;
 	int rc = 0, is_earlier = 0;
 
-	while (index < OUTPUT_STREAMS && write_stream_numbers[index] != stream)
+	while (index < OUTPUT_FAILURE && write_stream_numbers[index] != stream)
 		index++;
 	if (index == OUTPUT_VALUES && len > DTSS_EMIT_LEN_MAX)
 		return DTSS_E_TOO_BIG;
-	if (index == OUTPUT_STREAMS || (index == OUTPUT_VALUES && (len == 0 || memchr(text, '\n', len) != NULL)))
+	if (index == OUTPUT_FAILURE || (index == OUTPUT_VALUES && (len == 0 || memchr(text, '\n', len) != NULL)))
 		return DTSS_E_INVALID;
 	if (len == 0)
 		return 0;
@@ -187,14 +188,14 @@ void hub_output_failure(struct hub *h, uint64_t task, uint64_t fence, const char
 	pthread_mutex_lock(&h->outputs.lock);
 	output = write_open(&h->outputs, task, fence);
 	if (output != NULL) {
-		struct output_stream *stream = &output->streams[OUTPUT_STDERR];
+		struct output_stream *log = &output->streams[OUTPUT_STDERR],
+				     *failure = &output->streams[OUTPUT_FAILURE];
 
-		hub_mask_flush(&stream->mask);
-		if (stream->has_open_line)
-			write_append(stream, "\n", 1);
-		stream->is_cut = 0;
-		stream->room = DTSS_LOG_CHUNK_MAX;
-		hub_mask_feed(&stream->mask, text, len);
+		hub_mask_flush(&log->mask);
+		if (log->has_open_line)
+			write_append(failure, "\n", 1);
+		hub_mask_feed(&failure->mask, text, len);
+		hub_mask_flush(&failure->mask);
 	}
 	pthread_mutex_unlock(&h->outputs.lock);
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* The submissions of handlers whose jobs were cancelled, and of unique jobs. */
+/* The submissions of handlers whose jobs are cancelled, and of unique jobs. */
 #include "support/app/app_kit.h"
 
 Suite *suite_unit_app_submitter(void);
@@ -51,6 +51,62 @@ START_TEST(a_cancelled_handler_submits_only_its_cleanup)
 }
 END_TEST
 
+static int submit_leaf(struct dtss_job *job, void *ctx)
+{
+	(void)ctx;
+	return dtss_app_submit(app, "leaf", dtss_job_name(job), 1, JOB_OPTIONS(.delay_ms = APP_HOUR_MS), NULL);
+}
+
+static void *step_in_thread(void *job)
+{
+	SUCCEEDS(dtss_job_step(job, "in a thread", submit_leaf, NULL, NULL, NULL, NULL));
+	return NULL;
+}
+
+/* Starts four attached leaves, each in another way, and a detached one. */
+static int grow_tree(struct dtss_job *job, void *ctx)
+{
+	dtss_task_id branch;
+	pthread_t thread;
+	int rc;
+
+	SUCCEEDS(submit_leaf(job, ctx));
+	SUCCEEDS(dtss_job_step(job, "in a step", submit_leaf, NULL, NULL, NULL, NULL));
+	ck_assert(pthread_create(&thread, NULL, step_in_thread, job) == 0 && pthread_join(thread, NULL) == 0);
+	SUCCEEDS(dtss_app_submit(app, "audit", NULL, 0, JOB_OPTIONS(.delay_ms = APP_HOUR_MS, .detach = 1), NULL));
+	SUCCEEDS(dtss_app_submit(app, "branch", NULL, 0, NULL, &branch));
+	rc = dtss_app_wait(app, branch, -1);
+	return rc < 0 ? rc : dtss_job_receive(job, "finish", -1, NULL, NULL);
+}
+
+START_TEST(cancelling_a_durable_job_cancels_its_tree)
+{
+	const uint32_t cancelled = 1U << DTSS_TASK_CANCELLED;
+	struct dtss_job_info *leaves;
+	dtss_task_id root, plain;
+
+	app_reopen(NULL, NULL);
+	SUCCEEDS(dtss_app_handle_durable(app, "root", grow_tree, NULL));
+	SUCCEEDS(dtss_app_handle(app, "branch", submit_leaf, NULL));
+	SUCCEEDS(dtss_app_start(app, 1));
+	plain = app_add("branch", "", NULL);
+	root = app_add("root", "", NULL);
+	EVENTUALLY(dtss_job_info_reason(app_info(root)) == DTSS_REASON_AWAITING_MESSAGE);
+	RETURNS(dtss_app_cancel(app, plain), DTSS_E_STATE, "already finished");
+	if (_i == 1) {
+		SUCCEEDS(dtss_app_send(app, root, "finish", "", 0, NULL));
+		SUCCEEDS(dtss_app_wait(app, root, APP_WAIT_MS));
+	}
+	SUCCEEDS(dtss_app_cancel(app, root));
+	EVENTUALLY(app_count(JOB_FILTER(.name = "leaf", .states = cancelled)) == 4);
+	ck_assert_int_eq(dtss_app_list(app, JOB_FILTER(.name = "leaf", .states = cancelled), &leaves), 4);
+	for (const struct dtss_job_info *leaf = leaves; leaf != NULL; leaf = leaf->next)
+		ck_assert_uint_eq(dtss_job_info_reason(leaf), DTSS_REASON_PARENT_CANCELLED);
+	dtss_job_info_free(leaves);
+	ck_assert_int_eq(app_count(JOB_FILTER(.states = 1U << DTSS_TASK_DELAYED)), 2);
+}
+END_TEST
+
 START_TEST(a_unique_job_cannot_submit_itself)
 {
 	run(submit_itself, JOB_OPTIONS(.key = "k", .unique = 1));
@@ -71,6 +127,7 @@ END_TEST
 static void add_tests(TCase *tcase)
 {
 	tcase_add_test(tcase, a_cancelled_handler_submits_only_its_cleanup);
+	tcase_add_loop_test(tcase, cancelling_a_durable_job_cancels_its_tree, 0, 2);
 	tcase_add_test(tcase, a_unique_job_cannot_submit_itself);
 	tcase_add_test(tcase, a_unique_call_for_now_does_not_wait_for_a_later_job);
 }

@@ -249,6 +249,68 @@ static void only_a_durable_handler_sleeps()
 	CHECK(contains(jobs.wait(id).detail, "dtss::durable()") && jobs.info(id).attempts == 1);
 }
 
+static void a_replay_logs_and_emits_once()
+{
+	dtss::node jobs = dtss::open();
+	std::string values;
+
+	jobs.work(1, dtss::durable([](dtss::attempt &a) {
+		a.log("before");
+		a.emit_value("[1, 2]");
+		a.receive("go");
+		a.log("after");
+		a.emit_value("3");
+		a.emit_value("text");
+	}));
+	const std::uint64_t id = jobs.submit(dtss::task("flow"));
+	const std::vector<dtss::stream_event> first = jobs.stream(id);
+
+	CHECK(first.size() == 1 && first[0].value == "[1,2]" && !first[0].is_restart);
+	await_reason(jobs, id, DTSS_REASON_AWAITING_MESSAGE);
+	try {
+		jobs.stream(id, first[0].cursor, milliseconds(10));
+		CHECK(false);
+	} catch (const dtss::timed_out &) {
+		jobs.send(id, "go");
+	}
+	for (auto events = jobs.stream(id); !events.empty(); events = jobs.stream(id, events.back().cursor))
+		for (const dtss::stream_event &event : events)
+			values += event.value;
+	CHECK(values == "[1,2]3" && contains(jobs.wait(id).detail, "one JSON value"));
+	CHECK(jobs.logs(id) == "before\nafter\n");
+}
+
+static void an_option_turns_logs_off()
+{
+	dtss::options options = dtss::in_process();
+
+	options.logs = false;
+	dtss::node jobs = dtss::open("quiet.db", options);
+
+	jobs.work(1, [](dtss::attempt &a) { a.log("line"); });
+	const std::uint64_t id = jobs.submit(dtss::task("job"));
+
+	CHECK(jobs.wait(id).ok() && jobs.logs(id).empty());
+}
+
+static void a_cancellation_reaches_the_children_of_steps()
+{
+	dtss::node jobs = dtss::open();
+	std::atomic<std::uint64_t> child{ 0 };
+	dtss::task later("child");
+
+	later.delay_ms = 3600000;
+	jobs.work(1, dtss::durable([&](dtss::attempt &a) {
+		std::thread([&] { a.step("submit", [&] { child = jobs.submit(later); }); }).join();
+		a.sleep(hours(1));
+	}));
+	const std::uint64_t id = jobs.submit(dtss::task("flow"));
+
+	await_reason(jobs, id, DTSS_REASON_SLEEPING);
+	jobs.cancel(id);
+	CHECK(jobs.wait(child).reason == DTSS_REASON_PARENT_CANCELLED);
+}
+
 /* NOLINTNEXTLINE(bugprone-exception-escape): an unexpected exception should abort this test program. */
 int main()
 {
@@ -260,4 +322,7 @@ int main()
 	an_escaping_error_follows_the_retry_rules();
 	a_snooze_in_a_step_is_no_failure();
 	only_a_durable_handler_sleeps();
+	a_replay_logs_and_emits_once();
+	an_option_turns_logs_off();
+	a_cancellation_reaches_the_children_of_steps();
 }
