@@ -112,7 +112,7 @@ bench-repeats: python $(if $(BASELINE),,$(BUILD)/cost/release/built)
 
 # BASELINE=none omits the comparison with the last release. Packages are installed only if NAME selects a system that needs them.
 steady_systems := c c-512 go python typescript typescript-prefetch redis redis-batch postgres huey celery bullmq
-steady_workloads := backlog 5ms far stream waiting producers idle
+steady_workloads := backlog logs 5ms far stream waiting producers idle
 steady_beside := beside hosts sets-hosts sets alone offline both unable large queues fair-alone fair
 steady_only_beside = $(if $(filter $(steady_workloads),$(NAME)),,$(filter $(steady_beside),$(NAME)))
 steady_selects = $(filter $(1),$(or $(filter $(steady_systems),$(NAME)),$(steady_only_beside),$(1)))

@@ -9,7 +9,7 @@ gofmt -l examples/go tests | sed 's/^/go: gofmt would change /' | grep . && code
 cd examples/go || exit 1
 { go vet ./... && go vet ../../tests/system/story/wrapper.go && go vet ../../tests/faults/disruptions/jobs.go &&
 	go vet ../../tests/faults/disruptions/deploy.go && go vet ../../tests/clients/interop/peer.go &&
-	go vet ../../tests/bench/steady/driver.go && go vet ../../tests/proof/durable/worker.go; } 2>&1 | sed 's/^/go: /' | grep . && code=1
+	go vet ../../tests/bench/steady/driver*.go && go vet ../../tests/proof/durable/worker.go; } 2>&1 | sed 's/^/go: /' | grep . && code=1
 said=$(go test -vet=off -race -run "${TESTS:-}" ./... 2>&1) || { echo "$said"; exit 1; }
 echo "$said" | grep '^ok' | grep -qv 'no tests to run' || { echo "go: no test has \"${TESTS:-}\" in its name"; code=1; }
 exit $code

@@ -14,7 +14,7 @@
 #define THREADS_MAX 64
 
 static struct {
-	uint64_t jobs, threads, producers, job_us, pause_us, length_us;
+	uint64_t jobs, threads, producers, job_us, pause_us, length_us, logs;
 	struct {
 		_Atomic uint64_t submitted, returned, started, ended, runs;
 	} entries[];
@@ -34,6 +34,11 @@ static uint64_t now_ns(void)
 
 	clock_gettime(CLOCK_MONOTONIC, &now);
 	return (uint64_t)now.tv_sec * 1000000000 + (uint64_t)now.tv_nsec;
+}
+
+int driver_logs(void)
+{
+	return ledger->logs != 0;
 }
 
 void driver_run_job(const char *payload)

@@ -4,7 +4,7 @@
 const fs = require("node:fs");
 const { setTimeout: sleep } = require("node:timers/promises");
 
-const BATCH_MAX = 1000, PLAN_FIELDS = 6, ENTRY_FIELDS = 5;
+const BATCH_MAX = 1000, PLAN_FIELDS = 7, ENTRY_FIELDS = 5;
 const SUBMITTED = 0, RETURNED = 1, STARTED = 2, ENDED = 3;
 const now = process.hrtime.bigint, offset = (job, field) => 8 * (PLAN_FIELDS + job * ENTRY_FIELDS + field);
 
@@ -18,11 +18,12 @@ function write(job, field, ...values) {
   fs.writeSync(0, BigInt64Array.from(values), 0, 8 * values.length, offset(job, field));
 }
 
-const [jobs, threads, producers, jobUs, pauseUs, lengthUs] = read(0, PLAN_FIELDS);
+const [jobs, threads, producers, jobUs, pauseUs, lengthUs, logs] = read(0, PLAN_FIELDS);
 const runs = new BigInt64Array(jobs);
 
-async function runJob(payload) {
+async function runJob(payload, attempt) {
   const job = Number(payload), started = now();
+  if (logs) attempt.log("processing", payload);
   if (jobUs) await sleep(jobUs / 1000);
   write(job, STARTED, started, now(), ++runs[job]);
 }

@@ -20,7 +20,7 @@ import (
 
 const batchMax = 1000
 
-type settings struct{ jobs, threads, producers, jobUs, pauseUs, lengthUs int64 }
+type settings struct{ jobs, threads, producers, jobUs, pauseUs, lengthUs, logs int64 }
 type entry struct{ submitted, returned, started, ended, runs int64 }
 
 var (
@@ -28,6 +28,7 @@ var (
 	plan    *settings
 	entries []entry
 	lastJob int64
+	logLine func(context.Context, ...any) // driver_log.go sets it.
 )
 
 func must[V any](value V, err error) V {
@@ -44,9 +45,12 @@ func now() int64 {
 	return t.Nano()
 }
 
-func runJob(_ context.Context, attempt *dtss.Attempt) ([]byte, error) {
+func runJob(ctx context.Context, attempt *dtss.Attempt) ([]byte, error) {
 	job := &entries[must(strconv.Atoi(string(attempt.Payload)))]
 	job.started = now()
+	if plan.logs != 0 {
+		logLine(ctx, "processing", string(attempt.Payload))
+	}
 	time.Sleep(time.Duration(plan.jobUs) * time.Microsecond)
 	atomic.AddInt64(&job.runs, 1)
 	atomic.StoreInt64(&job.ended, now())

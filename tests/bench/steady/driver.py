@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 """The Python driver of make bench-steady: driver.py QUEUE ROLE ADDRESS. ledger.py describes its roles and its input."""
 import itertools
+import logging
 import os
 import sys
 import time
@@ -11,11 +12,14 @@ import ledger
 
 plan, entries = ledger.attach(0)
 numbers = itertools.count(1)
+log = logging.getLogger("job")
 
 
 def run_job(payload: str) -> None:
     job = entries[int(payload)]
     job.started = time.monotonic_ns()
+    if plan.logs:
+        log.info("processing %s", payload)
     if plan.job_us:
         time.sleep(plan.job_us / 1e6)
     job.runs += 1
@@ -71,6 +75,9 @@ class Dtss(Queue):
         self.submit(payload).result()
 
     def work(self) -> None:
+        if plan.logs:
+            logging.basicConfig()
+            log.setLevel(logging.INFO)
         self.queue.work(plan.threads)
 
     def wait(self) -> None:

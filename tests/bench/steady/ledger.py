@@ -5,7 +5,7 @@ The shared memory in which the drivers record each job: a Plan, and then one Ent
 A driver runs as "DRIVER ROLE ADDRESS", with the ledger as its standard input. A job's payload is its number, padded to
 100 digits. The benchmark limits every wait, and kills the drivers afterwards. The roles are:
 
-work     Run jobs on plan.threads threads. A job sleeps for plan.job_us.
+work     Run jobs on plan.threads threads. A job sleeps for plan.job_us. With plan.logs, it logs one line.
 fill     Submit plan.jobs jobs, in batches if possible, and exit.
 produce  Submit job 0, which is not measured, and wait until it has run. Then submit jobs singly from plan.producers
          threads, and exit after plan.length_us or plan.jobs. With plan.pause_us, libdtss waits for each result, and
@@ -21,7 +21,8 @@ WAITERS = 64
 
 
 class Plan(ctypes.Structure):
-    _fields_ = [(name, ctypes.c_int64) for name in ("jobs", "threads", "producers", "job_us", "pause_us", "length_us")]
+    _fields_ = [(name, ctypes.c_int64)
+                for name in ("jobs", "threads", "producers", "job_us", "pause_us", "length_us", "logs")]
 
 
 class Entry(ctypes.Structure):

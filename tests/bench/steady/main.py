@@ -15,11 +15,11 @@ import sys
 import tempfile
 import time
 from pathlib import Path
-from typing import Dict, List, NamedTuple, Optional
+from typing import Dict, List, NamedTuple, Optional, Tuple
 
 import beside
 from harness import BUILD, SOURCE, Site, cleanup
-from systems import LIBDTSS, NODE, SYSTEMS, Tree
+from systems import LIBDTSS, LOGGING, NODE, SYSTEMS, Tree
 from workloads import WORKLOADS, Figures, measure
 
 RUNS = 5
@@ -42,6 +42,14 @@ class Target(NamedTuple):
     bound: str = "at least"
 
 
+class Reference(NamedTuple):
+    """The plain workload with which another one is compared, and the systems that can run that other one."""
+
+    workload: str
+    systems: Tuple[str, ...]
+
+
+RELATIVE = {"waiting": Reference("stream", LIBDTSS), "logs": Reference("backlog", LOGGING)}
 TARGETS = [Target("jobs/s", Case("stream", "c"), Case("stream", "redis")),
            Target("worker us", Case("backlog", "c"), Case("backlog", "c", "baseline"), 1, "at most"),
            Target("both us", Case("backlog", "c"), Case("backlog", "c", "baseline"), 1, "at most"),
@@ -54,6 +62,7 @@ TARGETS = [Target("jobs/s", Case("stream", "c"), Case("stream", "redis")),
              for name, limit in (("backlog", 1), ("stream", None), ("producers", 1), ("5ms", 1), ("far", None))),
            *(Target("jobs/s", Case(name, "typescript-prefetch"), Case(name, "bullmq"), limit)
              for name, limit in (("backlog", 3), ("stream", None), ("producers", None), ("5ms", 1.2), ("far", 1.5))),
+           *(Target("jobs/s", Case("logs", name), Case("backlog", name), 0.5) for name in LOGGING),
            *(Target("busy %", Case("5ms", name), None, 90) for name in LIBDTSS),
            *(Target("jobs/s", Case("waiting", name), Case("stream", name), 0.9) for name in LIBDTSS),
            *(Target(figure, Case("idle", name), Case("idle", name, "baseline"), 1, "at most")
@@ -70,13 +79,13 @@ def select(names: List[str], has_baseline: bool) -> List[Case]:
                 continue
             if workload == "far" and system not in NODE:
                 continue
-            if workload != "waiting":
+            if workload not in RELATIVE:
                 cases.append(Case(workload, system))
-            elif system in LIBDTSS:
-                stream = Case("stream", system)
-                if stream not in cases:
-                    cases.append(stream)
-                cases.insert(cases.index(stream) + 1, Case(workload, system))
+            elif system in RELATIVE[workload].systems:
+                plain = Case(RELATIVE[workload].workload, system)
+                if plain not in cases:
+                    cases.append(plain)
+                cases.insert(cases.index(plain) + 1, Case(workload, system))
             if workload in ("backlog", "stream", "producers", "idle") and system in LIBDTSS and has_baseline:
                 cases.append(Case(workload, system, "baseline"))
     return cases
@@ -147,7 +156,7 @@ def parse_arguments() -> argparse.Namespace:
     args.cases = select(args.names, bool(args.baseline)) if has_workloads else []
     if has_workloads and not args.cases:
         parser.error(f"the workload waiting needs one of {', '.join(LIBDTSS)}, far needs one of {', '.join(NODE)}, "
-                     "and redis-batch and c-512 run only backlog")
+                     f"logs needs one of {', '.join(LOGGING)}, and redis-batch and c-512 run only backlog")
     return args
 
 

@@ -23,6 +23,8 @@ void queue_work(const char *address, size_t threads);
 /* Submits a job that is due in an hour, prints "waiting" to stderr, and waits for it. Only libdtss defines this. */
 void queue_wait(void *connection) __attribute__((weak));
 
+/* Returns 1 if each job has to log a line. */
+int driver_logs(void);
 /* Runs the job with this payload, and records that in the ledger. */
 void driver_run_job(const char *payload);
 /* Calls run on this many threads, each with a connection, and waits for them. */

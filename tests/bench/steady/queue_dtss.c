@@ -73,6 +73,10 @@ void queue_call(void *connection, const struct payload *job)
 static int handle(struct dtss_job *job, void *ctx)
 {
 	(void)ctx;
+#ifdef DTSS_EMIT_LEN_MAX /* Release 0.9 has no logs. */
+	if (driver_logs())
+		check(dtss_job_log(job, "processing %s", (const char *)dtss_job_payload(job, NULL)));
+#endif
 	driver_run_job(dtss_job_payload(job, NULL));
 	return 0;
 }

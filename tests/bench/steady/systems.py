@@ -86,7 +86,9 @@ def c_driver(queue: str, package: str, tree: Tree, prefetch: int = 0, tenants: i
 
 
 def go_driver(tree: Tree) -> List[str]:
-    subprocess.run(["go", "build", "-o", tree.drivers / "go", HERE / "driver.go"], cwd=tree.source / "examples/go",
+    has_logs = (tree.source / "examples/go/log.go").exists()
+    sources = [HERE / "driver.go", HERE / "driver_log.go"] if has_logs else [HERE / "driver.go"]
+    subprocess.run(["go", "build", "-o", tree.drivers / "go", *sources], cwd=tree.source / "examples/go",
                    env={**os.environ, "GOFLAGS": "", "GOPROXY": "off", "GOCACHE": str(harness.BUILD / "go/cache")},
                    check=True)
     return [str(tree.drivers / "go")]
@@ -121,4 +123,5 @@ SYSTEMS = {"c": System(functools.partial(c_driver, "dtss", "sqlite3"), start_dts
            "typescript-prefetch": System(functools.partial(node_driver, "dtss-prefetch"), start_dtssd, 10000),
            "bullmq": System(functools.partial(node_driver, "bullmq"), start_redis, 3000)}
 LIBDTSS = "c", "go", "python"  # the clients that use the link protocol
+LOGGING = (*LIBDTSS, "typescript", "typescript-prefetch")  # whose jobs have a log
 NODE = "typescript", "typescript-prefetch", "bullmq"

@@ -27,9 +27,11 @@ class Workload(NamedTuple):
     waiters: int = 0
     round_trip_ms: int = 0  # between the worker and the server
     length: int = 1  # as a multiple of the usual one
+    logs: bool = False
 
 
 WORKLOADS = {"backlog": Workload("a worker drains a queue of empty jobs"),
+             "logs": Workload("a worker drains a queue of jobs that each log one line", logs=True),
              "5ms": Workload("a worker drains a queue of jobs that sleep for 5 ms", job_us=5000),
              "far": Workload("a worker that is 50 ms away drains a queue of jobs that sleep for 50 ms", job_us=50000,
                              round_trip_ms=50, length=5),
@@ -75,7 +77,7 @@ def measure(site: Site, system: str, driver: List[str], workload: Workload, thre
     seconds *= workload.length
     rate = threads * 1e6 / workload.job_us if workload.job_us else math.inf
     fd = ledger.create(ledger.Plan(max(2, int(min(rate, SYSTEMS[system].jobs) * seconds)), threads, workload.producers,
-                                   workload.job_us, workload.pause_us, int(seconds * 1e6)))
+                                   workload.job_us, workload.pause_us, int(seconds * 1e6), workload.logs))
     site.callback(os.close, fd)
     entries, store = ledger.attach(fd)[1], SYSTEMS[system].start(site)
     running: List[Process] = []
