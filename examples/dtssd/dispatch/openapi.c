@@ -122,6 +122,7 @@ static void add_submitter_headers(json_t *array, const struct route *route)
 		json_array_append_new(array, text_header(STEP_HEADER,
 							 "The percent-encoded name of that job's step, "
 							 "so that the request takes effect once in all its runs"));
+	json_array_append_new(array, flag_header(DURABLE_HEADER, "Set to 1 if the handler of that job is durable"));
 	json_array_append_new(array,
 			      flag_header(DETACH_HEADER,
 					  "Set to 1 to make it from a task that was cancelled or has timed out"));

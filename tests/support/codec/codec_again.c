@@ -462,6 +462,16 @@ static size_t encode_task_timeout(void *buf, size_t cap)
 	return len;
 }
 
+static size_t encode_task_cascade(void *buf, size_t cap)
+{
+	static const struct record_links links = { .has_children = 1, .cancelled_with = 17 };
+	size_t len = record_encode_task(&sample_task.u.task, sample_task.flags, &links, buf, cap);
+
+	if (len <= cap)
+		wire_seal(buf, len);
+	return len;
+}
+
 static size_t encode_task_streams(void *buf, size_t cap)
 {
 	static const struct record_links links = { .snoozes = 3, .streams = { 1, 1, { 9000001, 1 } } };
@@ -823,6 +833,7 @@ const struct codec_sample codec_samples[] = {
 	{ "record_task_priority", encode_task_priority, again_task_links },
 	{ "record_task_timeout", encode_task_timeout, again_task_links },
 	{ "record_task_streams", encode_task_streams, again_task_links },
+	{ "record_task_cascade", encode_task_cascade, again_task_links },
 	{ "record_task_snoozed", encode_task_snoozed, again_task_links },
 	{ "record_task_held", encode_task_held, again_task_links },
 	{ "record_task_debounced", encode_task_debounced, again_task_links },
