@@ -139,7 +139,7 @@ class Host(Protocol):
     def log(self, work: Work, stream: int, data: bytes) -> None:
         """Append captured text to the attempt's stdout or stderr, or drop it."""
 
-    def emit(self, fence: int, value: bytes) -> int:
+    def emit(self, work: Work, value: bytes) -> int:
         """Append one JSON value to the attempt's stream. Return 0 or an error code."""
 
     def progress(self, fence: int, report: Tuple[int, int, bytes]) -> None:

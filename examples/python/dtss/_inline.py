@@ -677,8 +677,8 @@ class InlineHub:
         if run := self._runs.get(work.task):
             run.output.log(stream, data)
 
-    def emit(self, fence: int, value: bytes) -> int:
-        return self._running[fence].output.emit(value)
+    def emit(self, work: Work, value: bytes) -> int:
+        return self._run(work.task).output.emit(value)
 
     def progress(self, fence: int, report: Tuple[int, int, bytes]) -> None:
         self._running[fence].progress[:] = [report]

@@ -227,8 +227,8 @@ class Child:
     def log(self, work: Work, stream: int, data: bytes) -> None:
         self.output.append(work.fence, stream, data)
 
-    def emit(self, fence: int, value: bytes) -> int:
-        code = self._call("emit", fence, value)
+    def emit(self, work: Work, value: bytes) -> int:
+        code = self._call("emit", work.fence, value)
         return int(c.DTSS_E_FENCED if code is True else code)
 
     def progress(self, fence: int, report: Tuple[int, int, bytes]) -> None:
@@ -476,7 +476,7 @@ class ProcessRunner:
         if isinstance(message, Outcome):
             return message
         method, argument = message
-        process.channel.send(getattr(self.worker, method)(work.fence, argument))
+        process.channel.send(getattr(self.worker, method)(work if method == "emit" else work.fence, argument))
         return None
 
     def _report(self, work: Work, text: str, level: int = logging.WARNING) -> None:

@@ -49,7 +49,7 @@ def emit(value: Any) -> None:
         raise Refused(c.DTSS_E_TOO_BIG, f"the emitted value is {len(data)} bytes; the limit is {c.DTSS_EMIT_LEN_MAX}")
     if attempt._is_output_closed:
         raise Error(f"job {attempt.job} has already ended or is suspended; let the job wait for this call")
-    code = 0 if attempt._is_muted else attempt._host.emit(attempt.fence, data)
+    code = 0 if attempt._is_muted else attempt._host.emit(attempt._work, data)
     if code == c.DTSS_E_FULL:
         raise Refused(code, f"the values of one attempt are limited to {c.DTSS_LOG_STREAM_MAX >> 20} MiB, and by the "
                             "room in the store")

@@ -198,9 +198,8 @@ class Worker:
     def log(self, work: Work, stream: int, data: bytes) -> None:
         self.hub.write(work, stream, data)
 
-    def emit(self, fence: int, value: bytes) -> int:
-        work = self.slots.started.get(fence)
-        return int(c.DTSS_E_FENCED) if work is None else self.hub.write(work, c.DTSS_LOG_VALUES, value)
+    def emit(self, work: Work, value: bytes) -> int:
+        return self.hub.write(work, c.DTSS_LOG_VALUES, value)
 
     def progress(self, fence: int, report: Tuple[int, int, bytes]) -> None:
         self.hub.progress(fence, *report)

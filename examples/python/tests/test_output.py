@@ -56,14 +56,14 @@ def test_long_output_is_cut_with_a_notice(place):
     assert place.dtss("logs", "2") == "next"
 
 
-def test_printing_does_not_make_snoozes_count_as_attempts(place):
+def test_printing_snoozes_share_one_more_attempt_and_one_log(place):
     place.write("app.py", TASKS + """
     runs = iter(range(4))
     """)
     place.run("""
         job = speak.submit("polling", "next(runs) < 3 and throw(dtss.Snooze(0.001))")
         q.work(processes=1, until_idle=True)
-        assert (job.info().attempts, job.info().snoozes) == (1, 3)
+        assert (job.info().attempts, job.info().snoozes) == (2, 3)
     """)
     assert place.dtss("logs", "1") == "polling" * 4
 

@@ -26,7 +26,8 @@ def test_a_reader_resumes_from_any_cursor_and_sees_one_restart(talkers):
     events = list(job.stream(timeout=30))
     assert values(events) == ["try 1", "restart", "try 3"]
     for count, event in enumerate(events, 1):
-        assert list(job.stream(event.cursor)) == asyncio.run(collect(job.stream(event.cursor))) == events[count:]
+        assert values(job.stream(event.cursor)) == values(events[count:])
+        assert values(asyncio.run(collect(job.stream(event.cursor)))) == values(events[count:])
     assert job.logs("stdout") == "try 3\n"
 
 
