@@ -372,11 +372,13 @@ static void append_continue_output(struct dtss_node *n, struct dtss_time now, st
 static int append_needs_record(const struct dtss_node *n, const struct node_request *r,
 			       const struct dtss_log_chunk *chunk, const struct streams_view *view)
 {
+	const int may_pass_gate = n->cluster == NULL || dtss_node_cluster_release(n) == DTSS_RELEASE;
+
 	if (!node_append_is_continued(chunk->stream))
 		return view->fence != chunk->fence;
 	if (chunk->stream == DTSS_LOG_STEPS || OP_LOG(r).is_failure)
 		return 0;
-	return view->has_job_log && view->counts_snoozes && dtss_node_cluster_release(n) != GATE_LAST_RELEASE;
+	return view->has_job_log && view->counts_snoozes && may_pass_gate;
 }
 
 /* Prepares the engine for data of an attempt. Returns 0 if it has answered the request with an error. */
