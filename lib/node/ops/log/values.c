@@ -208,7 +208,7 @@ static size_t values_overlap(const struct values_reader *reader)
 	return reader->at == 0 && reader->page.offset > 0;
 }
 
-static void values_read(struct dtss_node *n, struct node_request *r)
+static void values_ask_page(struct dtss_node *n, struct node_request *r)
 {
 	const struct values_reader *reader = OP_VALUES(r);
 	struct dtss_store_op op = { .type = DTSS_STORE_LOG_READ };
@@ -231,7 +231,7 @@ static void values_next_stream(struct dtss_node *n, struct node_request *r)
 	reader->at++;
 	if (reader->page.offset == 0)
 		reader->page.attempt = reader->streams[reader->at].attempt;
-	values_read(n, r);
+	values_ask_page(n, r);
 }
 
 /* Responds with the whole lines of a read that has returned more than its overlap. */
@@ -333,7 +333,7 @@ static void values_of_task(struct dtss_node *n, struct dtss_time now, struct nod
 		values_found_none(n, now, r);
 	} else if (values_list_streams(r, task)) {
 		reader->page.attempt = reader->streams[0].attempt;
-		values_read(n, r);
+		values_ask_page(n, r);
 	} else {
 		node_answer(n, r, DTSS_E_NOMEM, 0);
 	}
