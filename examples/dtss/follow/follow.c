@@ -25,12 +25,15 @@ static int follow_count_gap(struct follow *f)
 /* Damaged output stays damaged, and a denial stays too, so the request is not repeated. */
 static void follow_note_refusal(struct follow *f, const char *body, size_t len)
 {
+	static int has_told_denial; /* Both streams of a task get the same one. */
 	json_t *problem = json_loadb(body, len, 0, NULL);
-	const char *code = task_text(problem, "code");
+	const int is_damaged = strcmp(task_text(problem, "code"), "CORRUPT") == 0;
+	const int is_denied = strcmp(task_text(problem, "code"), "DENIED") == 0;
 
-	f->refused = strcmp(code, "CORRUPT") == 0 || strcmp(code, "DENIED") == 0;
-	if (f->refused)
+	f->refused = is_damaged || is_denied;
+	if (is_damaged || (is_denied && !has_told_denial))
 		say("%s", task_text(problem, "error"));
+	has_told_denial |= is_denied;
 	json_decref(problem);
 }
 
