@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""The parent, the children and the log on the page of a function job, and the descendants in a cancellation's dialog."""
+"""The relatives and the log on the page of a function job, and the descendants in the dialog of a cancellation."""
 from harness.durable import Run, start_run
 from harness.tree import Pipeline, submit_children, write_log
 
