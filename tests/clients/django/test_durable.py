@@ -127,5 +127,6 @@ def test_the_jobs_of_a_transaction_are_cancelled_with_their_parent(project, on_c
                 late.id
         else:
             assert late.info().state == "cancelled"
-        assert [job.info().state for job in (early, early_detached, late_detached)] == ["cancelled", "delayed", "delayed"]
+        assert early.info().state == "cancelled"
+        assert early_detached.info().state == late_detached.info().state == "delayed"
     """)

@@ -2,8 +2,11 @@
 """
 The worker of test_cancel.py: pipeline.py ADDRESS EFFECTS_FILE DATABASE
 
-    root ─► stage ─► plain ─► leaf        Each of the first three submits directly and through the outbox, and also has a
-    durable durable  ordinary             detached child, audit. A leaf with a delay stays unfinished unless it is cancelled.
+    root ─► stage ─► plain ─► leaf
+    durable durable  ordinary
+
+Each of the first three submits directly and through the outbox, and also has a detached child, audit. A leaf with a
+delay stays unfinished unless it is cancelled.
 """
 from __future__ import annotations
 

@@ -2,8 +2,9 @@
 """
 Pipelines are cancelled at random moments, while their schedulers are killed. pipeline.py has the jobs.
 
-A cancellation has been carried out when none of the pipeline's attached jobs is unfinished or stopping. The jobs are found by a
-label, so that one which the scheduler has failed to attach counts too. PIPELINES sets their number, and SEED the moments.
+A cancellation has been carried out when none of the pipeline's attached jobs is unfinished or stopping. The jobs are
+found by a label, so that one which the scheduler has failed to attach counts too.
+PIPELINES sets their number, and SEED the moments.
 """
 import collections
 import os
