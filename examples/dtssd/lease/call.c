@@ -339,7 +339,7 @@ static struct dtss_request append_of(const struct action *a, uint32_t stream, ui
 static void action_continue_log(struct action *a)
 {
 	struct dtss_request append =
-		append_of(a, DTSS_LOG_STDERR, a->error_offset, (struct job_bytes){ a->error.bytes, a->error.len });
+		append_of(a, DTSS_LOG_FAILURE, a->error_offset, (struct job_bytes){ a->error.bytes, a->error.len });
 
 	a->report.awaits_log = a->error.len > 0 && exchange_put(a->ask.exchange, &a->log_ask, &append) == 0;
 	text_fini(&a->error);
@@ -358,7 +358,7 @@ static void action_write_log(struct action *a, const struct lease_output *output
 	const uint64_t offset = log->offset == LOG_OFFSET_UNSTATED ? output->log_end : log->offset;
 	const int has_error_after_log = log->error.len > 0 && offset + log->text.len > 0;
 	struct dtss_request append = log->text.len > 0 ? append_of(a, DTSS_LOG_STDERR, offset, log->text) :
-							 append_of(a, DTSS_LOG_STDERR, offset, log->error);
+							 append_of(a, DTSS_LOG_FAILURE, offset, log->error);
 
 	if (a->report.attempt == 1 && !has_error_after_log) {
 		(void)dtss_node_request(x->server->node, x->server->now, &append);
