@@ -105,13 +105,15 @@ static int scalar_fits(const json_t *schema, const char *type, const json_t *val
 	return json_is_string(value) && !words;
 }
 
-/* Only the arguments, the result and the step values of a job may be any JSON value. */
+/* Only the arguments, the result, the step values and the emitted values of a job may be any JSON value. */
 static int is_job_value(const char *where)
 {
 	const char *member = strrchr(where, '.');
 
 	if (!member)
 		return 0;
+	if (strncmp(member, ".values[", strlen(".values[")) == 0)
+		return 1;
 	return strcmp(member, ".args") == 0 || strcmp(member, ".result") == 0 || strcmp(member, ".value") == 0;
 }
 

@@ -21,9 +21,25 @@ struct log_body {
 	uint64_t offset;
 };
 
+/* As with kind_args, the values are taken from the text of the body, so that no number is rounded. */
+static int value_list_read(struct json_reader *r, const json_t *value, const struct json_field *field, void *base)
+{
+	(void)field;
+	(void)base;
+	return json_is_array(value) ? 0 : json_expected(r, DTSS_E_INVALID, "an array");
+}
+
+static json_t *value_list_describe(const struct json_field *field)
+{
+	(void)field;
+	return json_pack("{s:s, s:{}}", "type", "array", "items");
+}
+
+static const struct json_kind kind_value_list = { .read = value_list_read, .describe = value_list_describe };
+
 static const struct json_field log_fields[] = {
 	{ JSON_MEMBER(struct log_body, log), .kind = &kind_text, .about = "Lines for the job's standard error" },
-	{ .name = "values", .kind = &kind_args, .about = "Instead of log: an array of values that the job emits" },
+	{ .name = "values", .kind = &kind_value_list, .about = "Instead of log: the values that the job emits" },
 	{ JSON_MEMBER(struct log_body, offset), .kind = &kind_number, .max = DTSS_LOG_STREAM_MAX,
 	  .flags = JSON_REQUIRED,
 	  .about = "0 at first, and then the offset in the latest response to a request of the same kind" },
@@ -72,7 +88,7 @@ static int log_lines_read(const struct exchange *x, struct json_reader *r, json_
 
 	if (log && values)
 		return log_refuse(r, DTSS_E_INVALID, "values", "none, because log is given");
-	if (!log && !json_is_array(values))
+	if (!log && !values)
 		return log_refuse(r, DTSS_E_INVALID, "values", "an array, unless log is given");
 	if (values) {
 		rc = values_add(r, job_member_text(json, json_span_of(x->body, x->body_len), "values"),

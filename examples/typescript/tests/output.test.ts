@@ -186,7 +186,7 @@ scenario("each of 64 concurrent jobs has only its own lines, which travel with i
 });
 
 scenario("a job that logs and snoozes keeps all lines in two attempts, and one that does not counts its snoozes", async (t) => {
-  const { server, client } = await setUp(t), count = Number(process.env.DTSS_SNOOZES ?? 40);
+  const { server, client } = await setUp(t), count = 40;
   let runs = 0;
   const any = (logs: unknown, job: Job) => {
     if (logs) job.log(runs);

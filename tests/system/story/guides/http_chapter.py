@@ -57,9 +57,9 @@ def main() -> None:
     local = {"--slots 2": f"--slots 2 --listen {address}", "127.0.0.1:8080": address}
     tasks = next(block for block in blocks(source("guide/jobs.md")) if block.startswith("# tasks.py"))
     Path("tasks.py").write_text(re.sub(r"(?s)@q\.every.*", "", tasks).replace("jobs.db", f"dtss://{address}"))
-    readme, durable, durable_test = blocks((SOURCE / "examples/typescript/README.md").read_text())[:3]
+    readme, durable, durable_test, streams = blocks((SOURCE / "examples/typescript/README.md").read_text())[:4]
     Path("readme.mts").write_text(readme)
-    Path("durable.mts").write_text(durable + durable_test)
+    Path("durable.mts").write_text(durable + durable_test + streams)
     with Terminal() as terminal:
         terminal.expect("export TZ=UTC LC_ALL=C XDG_STATE_HOME=$HOME/.local/state TMPDIR=$HOME")
         terminal.expect(mock_systemd.install())
@@ -71,7 +71,7 @@ def main() -> None:
         terminal.expect_no_stored_warning()
         terminal.expect("npx tsc --strict --skipLibCheck --module node16 readme.mts durable.mts && node readme.mjs",
                         "hello, world\n")
-        terminal.expect("NO_COLOR=1 node durable.mjs", "{ draft: 'REPORT' }\npublished REPORT\n")
+        terminal.expect("NO_COLOR=1 node durable.mjs", "{ draft: 'REPORT' }\npublished REPORT\ntobe speaking 2 words\n")
         for worker in WORKERS:
             check_worker(terminal, *worker)
 

@@ -91,7 +91,7 @@ static const struct access_case {
 	{ "GET", V2 "/tasks/{id}/log", V2 "/tasks/$R/log", NULL, READ_ATTEMPT },
 	{ "GET", V2 "/tasks/{id}/tail", V2 "/tasks/$R/tail", NULL, READ_ATTEMPT },
 	{ "GET", V2 "/tasks/{id}/steps", V2 "/tasks/$R/steps", NULL, READ_ATTEMPT },
-	{ "GET", V2 "/tasks/{id}/values", V2 "/tasks/$X/values", NULL, "YY YY YN NN DD NN" },
+	{ "GET", V2 "/tasks/{id}/values", V2 "/tasks/$X/values", NULL, "YY YY YN NN DN NN" },
 	{ "GET", V2 "/tasks/{id}/messages", V2 "/tasks/$T/messages", NULL, "YY YY YN NN YN NN" },
 	{ "POST", V2 "/tasks/{id}/messages", V2 "/tasks/$J/messages", "{\"name\":\"m\"}", CONTROL },
 	{ "POST", V2 "/messages", NULL, "{\"name\":\"m\",\"task_key\":\"$S-job\",\"queue\":\"$Q\"}",

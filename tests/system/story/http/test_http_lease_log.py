@@ -125,7 +125,7 @@ def refused_values_become_a_warning():
         lease.post("log", values=values, offset=offset)
     same(lease.refusal("log", values=[1], offset=2**24)[0], 400)
     lease.post("complete")
-    same([warning["reason"] for warning in server.call(f"/tasks/{task}")["warnings"]], ["lost_values"])
+    same([warning["code"] for warning in server.call(f"/tasks/{task}")["warnings"]], ["lost_values"])
 
 
 @scenario
