@@ -75,8 +75,8 @@ export interface TaskOptions {
 
 export interface SubmitOptions extends TaskOptions {
   /**
-   * Do not cancel the new job with the durable job that submits it. This also lets a handler submit although its job was cancelled
-   * or its attempt has timed out, as for a cleanup.
+   * Do not cancel the new job with the durable job that submits it. This also lets a handler submit although its job was
+   * cancelled or its attempt has timed out, as for a cleanup.
    */
   detach?: boolean;
 }
@@ -207,8 +207,8 @@ export class Client<Jobs = Record<string, (args: unknown) => unknown>> {
   }
 
   /**
-   * Return a job to send messages to, as in `dtss.job(id).send("review", value)`. With an ID, you can also read its values and its
-   * log. This makes no request.
+   * Return a job to send messages to, as in `dtss.job(id).send("review", value)`. With an ID, you can also read its values and
+   * its log. This makes no request.
    */
   job(id: number): JobHandle;
   job(recipient: Recipient): Mailbox;

@@ -96,8 +96,8 @@ export interface Job {
   /** Add a line to the job's log, formatted as by console.log. It prints nothing, never waits and never throws. */
   log(...args: unknown[]): void;
   /**
-   * Add a JSON value of at most 64 KiB to the job's stream; see JobHandle.stream. It does not wait. Throws if JSON would lose data
-   * of the value, if the attempt's values exceed 16 MiB, or if the scheduler has refused earlier ones.
+   * Add a JSON value of at most 64 KiB to the job's stream; see JobHandle.stream. It does not wait. Throws if JSON would lose
+   * data of the value, if the attempt's values exceed 16 MiB, or if the scheduler has refused earlier ones.
    */
   emit(value: unknown): void;
   /**

@@ -253,7 +253,8 @@ export class TestScheduler<Jobs = Record<string, (args: unknown) => unknown>> {
   private async run(job: TestJob): Promise<void> {
     const { id, task: { handler, args, args_base64, queue = "default" } } = job, attempt = ++job.runs;
     const copied = structuredClone({ args: args ?? null, steps: [...job.records.values()] });
-    const lease = { lease: `${id}`, id, attempt, fence: attempt, handler, queue, args_base64, resumed: job.isSuspended, ...copied };
+    const resumed = job.isSuspended;
+    const lease = { lease: `${id}`, id, attempt, fence: attempt, handler, queue, args_base64, resumed, ...copied };
     const open = (path: string) => this.serveValues(path, (other) => this.block(other, "stream()"));
     const host: Host = {
       hooks: {},
@@ -314,7 +315,8 @@ export class TestScheduler<Jobs = Record<string, (args: unknown) => unknown>> {
   }
 
   private async serveClient(path: string, call: Call): Promise<Buffer> {
-    const [, digits, action] = /^\/tasks\/(\d+)\/(result|messages|cancel|log)/.exec(path) ?? [], id = digits ? Number(digits) : undefined;
+    const [, digits, action] = /^\/tasks\/(\d+)\/(result|messages|cancel|log)/.exec(path) ?? [];
+    const id = digits ? Number(digits) : undefined;
     const body = call.body && parse<unknown>(stringify(call.body as object));
     const json = (reply: object) => Buffer.from(stringify(reply));
     const add = (task: Task) => ({ id: this.add(task, this.parentOf(call.headers)) });
@@ -333,7 +335,8 @@ export class TestScheduler<Jobs = Record<string, (args: unknown) => unknown>> {
     if (!id) throw new DtssError("cursor: expected the ID of an event, such as 1:0", "INVALID", "INVALID", 400);
     const job = this.find(Number(id));
     for (let calls = 0; job.values.length <= from && !isFinished(job); calls++) await advance(job, calls);
-    const event = (value: unknown, i: number) => `id: 1:${from + i + 1}\nevent: value\ndata: ${stringify([value]).slice(1, -1)}\n\n`;
+    const event = (value: unknown, i: number) =>
+      `id: 1:${from + i + 1}\nevent: value\ndata: ${stringify([value]).slice(1, -1)}\n\n`;
     const events = job.values.slice(from).map(event).join("") + (isFinished(job) ? "event: end\n\n" : "");
     return Readable.from([events], { objectMode: false });
   }

@@ -100,7 +100,8 @@ both("lines are formatted and limited, and an error follows them", async (d) => 
   });
   await assert.rejects(d.result(id), /broken/);
   const log = await d.job(id).logs({ stream: "stderr" });
-  assert.match(log, /^1 of \{ a: 2n \} \\0\ufffd\n\[dtss: .* formatted\]\n(x+\n){1047}\[dtss: the log exceeds .*\]\nFatal: broken\n/);
+  assert.match(log, /^1 of \{ a: 2n \} \\0\ufffd\n\[dtss: .* formatted\]\nx/);
+  assert.match(log, /\]\n(x+\n){1047}\[dtss: the log exceeds .*\]\nFatal: broken\n/);
   assert.equal(await d.job(id).logs({ stream: "stdout" }), "");
 });
 
