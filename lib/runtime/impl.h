@@ -62,7 +62,7 @@ struct hub_ask {
 struct hub_waiter {
 	struct hub_waiter *next;
 	uint64_t task;
-	uint64_t ticket; /* of a watch */
+	uint64_t ticket;                          /* of a watch */
 	void (*heard)(struct hub_waiter *waiter); /* is called with the lock, after the waiter has been removed */
 	int ended;
 };

@@ -126,7 +126,8 @@ def test_a_record_is_stored_once_however_the_job_configures_logging(place, setup
 
 def test_awkward_records_and_streams_do_not_fail_the_job(place):
     assert place.run(r"""
-        import contextlib, io, logging
+        import contextlib, io, logging, warnings
+        warnings.simplefilter("ignore", DeprecationWarning)  # about fork() in a process with threads
 
         class Broken:
             def __str__(self):

@@ -229,3 +229,21 @@ def test_a_subclass_keeps_its_own_log_level_option(project):
         call_command("dtss_work", until_idle=True, log_level="info")
         assert logging.getLogger().level == logging.INFO
     """)
+
+
+def test_each_job_has_a_log_unless_the_worker_turns_that_off(project):
+    project.write("shop/tasks.py", """
+        import logging
+        from dtss.django import q
+
+        @q.task
+        def speak():
+            print("printed")
+            logging.getLogger("shop").warning("logged")
+    """)
+    project.run(r"""
+        for options, text in ((), "printed\nlogged\n"), (["--no-logs"], ""):
+            job = speak.submit()
+            work(*options)
+            assert (job.state, job.logs()) == ("succeeded", text)
+    """)
