@@ -9,7 +9,7 @@ import time
 
 import dtss
 
-STEPS, MESSAGES, PAUSE_S, THREADS = 200, 21, 0.1, 64
+STEPS, MESSAGES, VALUES, PAUSE_S, THREADS = 200, 21, 200, 0.1, 64
 address, workload, size = sys.argv[1], sys.argv[2], int(sys.argv[3])
 q = dtss.open(address)
 waiting: "queue.Queue[int]" = queue.Queue()
@@ -44,6 +44,19 @@ def listen(steps: int) -> None:
             resumed.put(time.perf_counter())
 
 
+@q.task(name="talk")
+def talk(pause_ms: int) -> None:
+    for _ in range(VALUES):
+        time.sleep(pause_ms / 1000)
+        dtss.emit(time.perf_counter())
+
+
+def emit_ms(pause_ms: int) -> float:
+    times = [time.perf_counter() - event.value for event in talk.submit(pause_ms).stream()]
+    assert len(times) == VALUES
+    return 1000 * statistics.median(times)
+
+
 def steps_per_second(workflows: int) -> float:
     start = time.perf_counter()
     assert count.submit_many([(STEPS,)] * workflows).results() == [STEPS] * workflows
@@ -64,5 +77,5 @@ def resume_ms(steps: int) -> float:
 
 threading.Thread(target=q.work, args=(THREADS,), daemon=True).start()
 steps_per_second(4)  # a warm-up
-print(steps_per_second(size) if workload == "steps" else resume_ms(size), flush=True)
+print({"steps": steps_per_second, "resume": resume_ms, "emit": emit_ms}[workload](size), flush=True)
 os._exit(0)

@@ -5,6 +5,8 @@ Durable workflows beside DBOS, on one PostgreSQL server that syncs every commit.
 steps:N   N workflows at once, each of 200 steps that add 1 to a number: steps per second, from submission to result.
 resume:N  One workflow runs N steps, and then receives 21 messages: the median time from a send to the code after
           its receive.
+emit:N    One job emits 200 values, N ms apart: the median time from an emit to a reader in the same process, through
+          the scheduler. DBOS is not measured.
 
 In each system, one process submits, sends and runs the workflows. The systems take turns, and the median of
 the runs counts.
@@ -22,7 +24,8 @@ from harness import BUILD, Postgres, Scheduler, Site, set_wait_limit, until
 
 HERE = Path(__file__).resolve().parent
 TOKEN = "0123456789abcdef0123456789abcdef"
-WORKLOADS = "steps:64", "steps:1", "resume:0", "resume:1000"
+WORKLOADS = "steps:64", "steps:1", "resume:0", "resume:1000", "emit:5", "emit:100"
+EMIT_TARGET_MS = 100
 SYSTEMS = "dbos", "python", "typescript", "python-sqlite", "typescript-sqlite"
 # The least ratio to DBOS of a rate, and the greatest of a time.
 TARGETS = {("steps:64", "python"): 5, ("steps:1", "python"): 2, ("steps:64", "typescript"): 2,
@@ -59,6 +62,8 @@ def report(workload: str, values: dict[str, list[float]]) -> None:
             if target := TARGETS.get((workload, system)):
                 is_met = ratio >= target if is_rate else ratio <= target
                 line += f"; target {target}: {'met' if is_met else 'MISSED'}"
+        if workload.startswith("emit"):
+            line += f" target {EMIT_TARGET_MS} ms: {'met' if median <= EMIT_TARGET_MS else 'MISSED'}"
         print(line.rstrip(), flush=True)
 
 
@@ -75,9 +80,10 @@ def main() -> None:
         database = Postgres(site)
         database.start()
         for workload in [name for name in WORKLOADS if name in options.names] or WORKLOADS:
-            values: dict[str, list[float]] = {system: [] for system in systems}
+            values: dict[str, list[float]] = {system: [] for system in systems
+                                              if system.startswith("python") or not workload.startswith("emit")}
             for _ in range(options.runs):
-                for system in systems:
+                for system in values:
                     values[system].append(measure(database, system, workload))
             report(workload, values)
 
