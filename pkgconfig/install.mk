@@ -20,8 +20,8 @@ guide_pages := $(if $(shell command -v lowdown),$(guide_names:%=$(BUILD)/man/dts
 # The examples of the engine need its amalgamation.
 engine_files := $(BUILD)/dtss-core.c $(BUILD)/dtss-core.h
 document_files := $(wildcard man/guide/*.md man/guide/*.svg examples/embed/*.* examples/go/shop/*.go) lib/README.md \
-	$(addprefix examples/,README.md daemon/daemon.c go/README.md python/web.py typescript/README.md \
-		dtssd/dtssd.service dtss-agent/dtss-agent.service)
+	$(addprefix examples/,README.md daemon/daemon.c go/README.md python/web.py python/live.py python/live.html \
+		typescript/README.md dtssd/dtssd.service dtss-agent/dtss-agent.service)
 documents := $(foreach f,$(document_files),$(f):share/doc/dtss/$(f)) $(call in,share/doc/dtss/build,$(engine_files))
 manual = $(if $(pages),$(shell awk -f pkgconfig/manual.awk $(pages))) $(call in,share/man/man7,$(guide_pages))
 manifest = $(libraries) $(call in,bin,$(addprefix $(BUILD)/,$(built))) $(slurm_manifest) \

@@ -32,9 +32,9 @@ CONTROLLED = '''
 '''
 
 
-def jobs_of(site):
-    listing = site.spawn("dtss", "ls", "--all", "--json", env={"DTSS_PATH": "jobs.db"}).finish()[0]
-    return sorted((job["id"], job["state"], job["reason"]) for job in json.loads(listing)["tasks"])
+def outcome_of(site, job):
+    shown = json.loads(site.spawn("dtss", "show", "--json", str(job), env={"DTSS_PATH": "jobs.db"}).finish()[0])
+    return shown["state"], shown["reason"]
 
 
 def test_the_example_shows_tokens_resumes_after_a_reload_and_cancels_its_pipeline(page, tmp_path):
@@ -68,7 +68,7 @@ def test_the_example_shows_tokens_resumes_after_a_reload_and_cancels_its_pipelin
 
         page.click("button", "Cancel")
         page.find("#state", "cancelled")
-        expected = [(1, "cancelled", "cancel"), (2, "cancelled", "parent_cancelled"),
-                    (3, "cancelled", "parent_cancelled")]
-        until(lambda: jobs_of(site) == expected, "the children are cancelled")
+        assert outcome_of(site, 1) == ("cancelled", "cancel")
+        for child in 2, 3:
+            until(lambda: outcome_of(site, child) == ("cancelled", "parent_cancelled"), "the child is cancelled")
         page.driver.get("about:blank")
