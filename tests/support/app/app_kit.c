@@ -75,6 +75,12 @@ static void stop_server(void)
 	server = 0;
 }
 
+void app_crash_server(void)
+{
+	stop_server();
+	app_serve();
+}
+
 const char *app_location(void)
 {
 	app_serve();

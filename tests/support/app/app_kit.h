@@ -32,6 +32,7 @@ extern enum app_place app_place; /* of the running test, or of the case that is 
 Suite *app_suite(const char *name, void (*add_tests)(TCase *tcase));
 const char *app_location(void); /* It keeps its jobs, so it is a file at APP_MEMORY too. */
 void app_serve(void);           /* Starts the place's dtssd unless it runs. app_location() calls it. */
+void app_crash_server(void);    /* Kills it, and starts another. Only at APP_SHARED does the app find that one. */
 
 #define JOB_OPTIONS(...) (&(struct dtss_job_options){ .size = sizeof(struct dtss_job_options), __VA_ARGS__ })
 #define APP_OPTIONS(...) (&(struct dtss_app_options){ .size = sizeof(struct dtss_app_options), __VA_ARGS__ })

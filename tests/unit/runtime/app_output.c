@@ -8,6 +8,8 @@ Suite *suite_unit_app_output(void);
 
 #define CROWD 64
 #define CROWD_LINES 20
+#define BACKLOG 600
+#define CRASHES 3
 #define SNOOZES 5000
 #define TOKEN "abab-0123456789-secret"
 
@@ -56,7 +58,7 @@ static int emit(struct dtss_job *job, const char *json)
 /* Returns the events after the cursor until the job has finished, with a space after each. It is valid until the next call. */
 static const char *events_after(dtss_task_id id, const char *from)
 {
-	static char text[256];
+	static char text[BACKLOG * 4];
 	struct dtss_stream_event *list;
 	char cursor[sizeof list->cursor];
 	int count;
@@ -375,6 +377,55 @@ START_TEST(refused_values_cause_an_error_and_a_warning)
 }
 END_TEST
 
+/* The job "flow" writes a number to its log and its values for each job of the backlog. */
+static int write_through_crashes(struct dtss_job *job, void *ctx)
+{
+	char number[16];
+
+	(void)ctx;
+	if (strcmp(dtss_job_name(job), "job") == 0) {
+		app_increment(&runs);
+		return dtss_job_log(job, "%" PRIu64, dtss_job_id(job).v);
+	}
+	for (int i = 1; i <= BACKLOG; i++) {
+		app_await(&runs, i);
+		(void)snprintf(number, sizeof number, "%d", i);
+		SUCCEEDS(dtss_job_log(job, "%s", number));
+		SUCCEEDS(emit(job, number));
+	}
+	return 0;
+}
+
+START_TEST(crashes_of_the_scheduler_cause_no_gap_and_no_repeat)
+{
+	static struct dtss_job_request requests[BACKLOG / CRASHES];
+	dtss_task_id ids[BACKLOG], flow;
+	char wanted[BACKLOG * 4] = "";
+
+	start(write_through_crashes, 4, NULL);
+	flow = app_add("flow", "", NULL);
+	for (int i = 0; i < BACKLOG / CRASHES; i++)
+		requests[i].name = "job";
+	for (int first = 0; first < BACKLOG; first += BACKLOG / CRASHES) {
+		SUCCEEDS(dtss_app_submit_many(app, requests, BACKLOG / CRASHES, ids + first));
+		app_await(&runs, first + BACKLOG / CRASHES / 2);
+		app_crash_server();
+	}
+	SUCCEEDS(dtss_app_wait_all(app, APP_WAIT_MS));
+	for (int i = 0; i < BACKLOG; i++) {
+		char line[32];
+
+		(void)snprintf(line, sizeof line, "%" PRIu64 "\n", ids[i].v);
+		ck_assert_str_eq(log_of(ids[i]), line);
+		(void)snprintf(wanted + strlen(wanted), sizeof wanted - strlen(wanted), "%d\n", i + 1);
+	}
+	ck_assert_str_eq(log_of(flow), wanted);
+	for (char *at = strchr(wanted, '\n'); at != NULL; at = strchr(at, '\n'))
+		*at = ' ';
+	ck_assert_str_eq(events_after(flow, ""), wanted);
+}
+END_TEST
+
 static int read_own_values(struct dtss_job *job, void *ctx)
 {
 	struct dtss_stream_event *list;
@@ -415,8 +466,10 @@ END_TEST
 
 static void add_tests(TCase *tcase)
 {
-	if (app_place == APP_SHARED) /* It differs from a cluster only in its address. */
+	if (app_place == APP_SHARED) { /* For the other tests, it differs from a cluster only in its address. */
+		tcase_add_test(tcase, crashes_of_the_scheduler_cause_no_gap_and_no_repeat);
 		return;
+	}
 	tcase_add_test(tcase, each_of_64_concurrent_jobs_has_only_its_own_lines);
 	tcase_add_test(tcase, a_running_job_shows_its_lines);
 	tcase_add_test(tcase, a_replay_stores_each_line_and_value_once);
