@@ -3,8 +3,8 @@
 Copies log records, and the text that is written to sys.stdout and sys.stderr, into the log of the job that wrote them.
 
 A logging handler would not do: it would disable basicConfig() and logging.lastResort, miss the loggers that do not
-propagate, and be removed by dictConfig(). So this module wraps Logger.callHandlers(). It also wraps the write() of each
-stream, which stays the same object because handlers hold references to it.
+propagate, and be removed by dictConfig(). So this module wraps Logger.callHandlers() and Handler.format(). It also wraps
+the write() of each stream, which stays the same object because handlers hold references to it.
 """
 from __future__ import annotations
 
@@ -32,6 +32,7 @@ class _ThreadState(threading.local):
     submitter: Optional[Attempt] = None  # of the call that this thread of a ThreadPoolExecutor is running
     is_writing = False  # A stream may pass its text on to another stream, or to a logger.
     printed: Optional[List[Piece]] = None  # While the handlers of a record run, their text is collected here.
+    formatted: Optional[str] = None  # the text that the first of them has made of the record
 
 
 _thread = _ThreadState()
@@ -64,12 +65,26 @@ def _store(attempt: Attempt, stream: int, text: str) -> None:
     attempt._host.log(attempt._work, stream, text.replace("\0", "\\x00").encode(errors="backslashreplace"))
 
 
-def _store_record(attempt: Attempt, record: logging.LogRecord, printed: List[Piece]) -> None:
-    """Store the text that the first handler has printed, and otherwise the record in the default format."""
-    if not printed:
+def _may_be_withheld(logger: Optional[logging.Logger], record: logging.LogRecord) -> bool:
+    """Whether a handler of the record has a filter, or a level that excludes it."""
+    while logger is not None:
+        if any(handler.filters or handler.level > record.levelno for handler in logger.handlers):
+            return True
+        logger = logger.parent if logger.propagate else None
+    return False
+
+
+def _store_unprinted(attempt: Attempt, logger: logging.Logger, record: logging.LogRecord) -> None:
+    """A handler's text is preferred, because its level, filters and formatter may keep secrets out of it."""
+    if _thread.formatted is not None:
+        _store(attempt, c.DTSS_LOG_STDERR, _thread.formatted + "\n")
+    elif not _may_be_withheld(logger, record):
         with suppress(Exception):  # An argument may have a broken __str__().
             _store(attempt, c.DTSS_LOG_STDERR, _formatter.format(record) + "\n")
-        return
+
+
+def _store_printed(attempt: Attempt, record: logging.LogRecord, printed: List[Piece]) -> None:
+    """If several handlers have printed the message, store only the text of the first."""
     message, is_stored = getattr(record, "message", None), False
     for stream, text in printed:
         has_message = isinstance(message, str) and message in text
@@ -87,16 +102,33 @@ def _wrap_loggers() -> None:
             return original(logger, record)
         printed: List[Piece] = []
         try:
-            _thread.printed = printed
+            _thread.printed, _thread.formatted = printed, None
             original(logger, record)
-            if record.name not in IGNORED_LOGGERS and not hasattr(record, UNCAPTURED):
-                _store_record(attempt, record, printed)
+            if record.name in IGNORED_LOGGERS or hasattr(record, UNCAPTURED):
+                return
+            if printed:
+                _store_printed(attempt, record, printed)
+            else:
+                _store_unprinted(attempt, logger, record)
         finally:
             _thread.printed = None
 
     # A handler such as Loguru's finds the caller by skipping the frames of the module logging.
     call_handlers.__code__ = call_handlers.__code__.replace(co_filename=logging.Logger.handle.__code__.co_filename)
     setattr(logging.Logger, "callHandlers", call_handlers)
+
+
+def _wrap_handlers() -> None:
+    original = logging.Handler.format
+
+    @functools.wraps(original)
+    def format_record(handler: logging.Handler, record: logging.LogRecord) -> str:
+        text = original(handler, record)
+        if _thread.printed is not None and _thread.formatted is None and isinstance(text, str):
+            _thread.formatted = text
+        return text
+
+    setattr(logging.Handler, "format", format_record)
 
 
 def _call_for(attempt: Attempt, function: Callable[..., Any], /, *args: Any, **kwargs: Any) -> Any:
@@ -149,6 +181,7 @@ def _wrap_stream(file: Any, stream: int) -> None:
 @functools.lru_cache(maxsize=1)
 def _wrap_modules() -> None:
     _wrap_loggers()
+    _wrap_handlers()
     with suppress(RuntimeError, ImportError):  # An inline job may run while the interpreter shuts down.
         _wrap_pools()
 

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 """What a job prints and logs goes to its own log, whichever worker runs it."""
 import asyncio
+import re
 import sys
 from unittest import mock
 
@@ -75,7 +76,7 @@ def test_a_replay_stores_each_line_once(talkers, place, task):
     job.send("go", "end")
     job.result(30)
     assert job.logs("stdout") == "start\nstep\nslept\nend\n"
-    assert [line.rpartition(":")[2] for line in job.logs("stderr").splitlines()] == ["start", "step", "slept", "end"]
+    assert re.findall(r"(?m)\w+$", job.logs("stderr")) == ["start", "step", "slept", "end"]
 
 
 def test_a_job_that_logs_and_snoozes_5000_times_succeeds(memory):
@@ -100,7 +101,12 @@ SETUPS = {
     "private": ("logging.config.dictConfig({'version': 1, 'handlers': {'null': {'class': 'logging.NullHandler'}}, "
                 "'loggers': {'app': {'handlers': ['null'], 'propagate': False, 'level': 'INFO'}}})",
                 "INFO:app:a\nWARNING:app:b\n", ""),
-    "queue": ("log.addHandler(logging.handlers.QueueHandler(queue.Queue()))", "WARNING:app:b\n", ""),
+    "queue": ("log.addHandler(logging.handlers.QueueHandler(queue.Queue()))", "b\n", ""),
+    "redacted": ("logging.basicConfig(filename='file', format='%(levelname)s ***')", "WARNING ***\n", ""),
+    "filtered": ("logging.basicConfig(filename='file', level='INFO'); "
+                 "logging.root.handlers[0].addFilter(lambda record: record.msg != 'b')", "INFO:app:a\n", ""),
+    "level": ("logging.basicConfig(level='INFO'); logging.root.handlers[0].setLevel('WARNING')",
+              "WARNING:app:b\n", "WARNING:app:b\n"),
 }
 
 
