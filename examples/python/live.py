@@ -29,7 +29,7 @@ def model(prompt: str) -> Iterator[str]:
 def write(prompt: str) -> str:
     text = ""
     for token in model(prompt):
-        dtss.emit(token)
+        dtss.emit({"append": token})
         text += token
     return text
 
@@ -44,9 +44,10 @@ def research(source: str) -> str:
 def answer(prompt: str) -> List[str]:
     sources = research.submit_many([("books",), ("papers",)])
     text = write(prompt)
+    dtss.emit({"replace": text})  # After a restart, a completed step does not emit its tokens again.
     citations = sources.results()
     for citation in citations:
-        dtss.emit(citation)
+        dtss.emit({"append": citation})
     return [text, *citations]
 
 
