@@ -105,7 +105,7 @@ void proxy_cell(struct exchange *x, uint32_t cell)
 	x->state = t;
 	x->release = proxy_free;
 	x->answered = proxy_answered;
-	tunnel_open(t, NULL, NULL);
+	tunnel_open(t, NULL, exchange_header(x, LAST_ID_HEADER));
 	proxy_step(x);
 }
 
