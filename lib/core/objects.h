@@ -201,6 +201,7 @@ struct tries {
 	struct progress *progress;      /* of the live attempt; volatile, and NULL until it reports any */
 	uint64_t avoid_ns;         /* mono: until when the ready task waits for a better worker, or 0; see avoid.c */
 	struct avoiders *avoiders; /* NULL: it is not diverted for that reason */
+	uint64_t log_bytes;        /* volatile; see streams_count_log() */
 	uint32_t listed;           /* its worker's listing that listed it last */
 	uint16_t from, to;         /* of the attempts those marked */
 	uint32_t cap;
@@ -501,6 +502,7 @@ struct dtss_sched {
 	struct ids tasks;
 	uint64_t task_count; /* not done */
 	uint64_t spec_bytes; /* of those tasks */
+	uint64_t log_bytes;  /* the total of log_bytes in struct tries */
 	uint64_t awaiting;   /* of them, those that wait for a signal */
 	struct map keys, workers, queues, requirements, policies, onces, clients, values, removals;
 	struct map staged;                      /* keys of loaded tasks: persist/staged_key.c */

@@ -51,8 +51,8 @@ static void watch_logs(struct store_watch *w, struct dtss_node *node, const stru
 	if (w->drops_logs || dtss_private_losses(node)->logs == 0)
 		return;
 	log_line(LOG_WARNING,
-		 "the logs of jobs are dropped while the store is more than half full; such jobs have the warning "
-		 "dropped_logs; keep fewer finished tasks, or raise %s",
+		 "the store is near its size limit, so the logs of some jobs are dropped; such jobs have the warning "
+		 "dropped_logs; log less, or raise %s",
 		 store_limit_name(node, info));
 	w->drops_logs = 1;
 }

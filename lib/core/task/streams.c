@@ -172,6 +172,8 @@ int streams_get(const struct dtss_sched *s, dtss_task_id id, uint64_t fence, str
 		return 0;
 	links = &task_kin(t)->links;
 	*ret_view = (struct streams_view){ .fence = fence,
+					   .log_bytes = t->tries->log_bytes,
+					   .queue = t->queue->name->text,
 					   .attempt = t->attempt_count,
 					   .has_started = a->started_ns != 0,
 					   .has_new_steps = links->streams.has_new_steps != 0,
@@ -184,6 +186,17 @@ int streams_get(const struct dtss_sched *s, dtss_task_id id, uint64_t fence, str
 		ret_view->output_at[i] = links->streams.output_at[i] > 0 ? links->streams.output_at[i] - 1 :
 									   STREAMS_UNPLACED;
 	return 1;
+}
+
+void streams_count_log(struct dtss_sched *s, dtss_task_id id, size_t len)
+{
+	task_find(s, id.v)->tries->log_bytes += len;
+	s->log_bytes += len;
+}
+
+uint64_t streams_log_bytes(const struct dtss_sched *s)
+{
+	return s->log_bytes;
 }
 
 /* Finds a task that has a live attempt, and makes room for a change of its record. */

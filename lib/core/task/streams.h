@@ -33,6 +33,8 @@ void streams_grant(struct dtss_sched *s, struct task *t);
 struct streams_view {
 	uint64_t fence;                     /* under which the attempt's steps, stdout, stderr and values are stored */
 	uint64_t output_at[RECORD_OUTPUTS]; /* the offsets of its own data in the last three, or STREAMS_UNPLACED */
+	uint64_t log_bytes;                 /* of the task; see streams_count_log() */
+	const char *queue;                  /* It is valid until the engine changes. */
 	uint32_t attempt;
 	int has_started;    /* 1: its start has been reported. */
 	int has_new_steps;  /* 1: streams_note_new_steps() is not needed any more. */
@@ -44,6 +46,14 @@ struct streams_view {
 
 /* Returns 1 and fills in the view if that attempt is live, and otherwise 0. */
 int streams_get(const struct dtss_sched *s, dtss_task_id id, uint64_t fence, struct streams_view *ret_view);
+
+/*
+ * Counts bytes of the log of a task that has a live attempt, until the task leaves the engine. The counts are not stored and decide
+ * nothing in the engine, so they start at 0 on a new leader.
+ */
+void streams_count_log(struct dtss_sched *s, dtss_task_id id, size_t len);
+/* Returns the counted bytes of all tasks in the engine. */
+uint64_t streams_log_bytes(const struct dtss_sched *s);
 
 /* These four concern the live attempt. An error changes nothing: DTSS_E_STATE, DTSS_E_NOMEM. */
 /* The attempt stores steps that a worker of release 0.9 cannot read. */

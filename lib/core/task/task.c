@@ -75,6 +75,7 @@ void task_free(struct dtss_sched *s, struct task *t)
 	}
 	if (t->tries && t->tries->progress)
 		progress_free(s, t);
+	s->log_bytes -= task_tries(t)->log_bytes;
 	if (t->tries)
 		sched_free(s, t->tries, TRIES_BYTES(t->tries->cap));
 	sched_free(s, t->deps, t->dep_count * sizeof *t->deps);

@@ -118,8 +118,9 @@ union request_op {
 		uint32_t attempt;
 		int hides_messages; /* 1: chunk is wider than this page, which a reader has requested. */
 		uint32_t page_offset, page_len;
-		int is_failure;  /* 1: the chunk was sent as DTSS_LOG_FAILURE. */
-		int takes_large; /* 1: the client has room for a result of DTSS_RESULT_LEN_MAX bytes. */
+		int is_failure;   /* 1: the chunk was sent as DTSS_LOG_FAILURE. */
+		int needs_notice; /* 1: if the stream is empty, the reader is told that logs were dropped. */
+		int takes_large;  /* 1: the client has room for a result of DTSS_RESULT_LEN_MAX bytes. */
 	} log;
 	struct {
 		struct node_bytes body;

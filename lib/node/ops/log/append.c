@@ -96,7 +96,7 @@ int node_append_drop_log(struct dtss_node *n, struct dtss_time now, struct node_
 
 	if (!is_text || OP_LOG(r).is_failure || !streams_get(n->sched, r->task, chunk->fence, &view))
 		return 0;
-	if (!view.has_job_log || node_store_takes_log(n, chunk->len))
+	if (!view.has_job_log || node_store_takes_log(n, r->task, &view, chunk->len))
 		return 0;
 	append_refuse_log(n, now, r, DTSS_REASON_STORE_FULL, "store",
 			  "a store that has room for logs; raise store_bytes_max");

@@ -10,6 +10,8 @@
 
 /* Log bytes go past the engine, straight to the store; the engine only says whose they may be. */
 
+#define LOG_DROPPED_NOTICE "[dtss: log text of this job was dropped; see dropped_logs in dtss_warnings(7)]\n"
+
 static node_resume log_resume;
 
 static int node_log_is_input(uint32_t stream)
@@ -170,6 +172,12 @@ void node_op_log_append(struct dtss_node *n, struct dtss_time now, struct node_r
 	node_append_begin(n, now, r, &chunk);
 }
 
+static void node_log_live_task(struct dtss_node *n, struct node_request *r, const struct dtss_task_view *view)
+{
+	(void)retry_links(n->sched, r->task, &r->links);
+	node_log_task(n, r, view, dtss_sched_seq(n->sched));
+}
+
 void node_op_log_read(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 		      const struct dtss_request *request)
 {
@@ -193,7 +201,7 @@ void node_op_log_read(struct dtss_node *n, struct dtss_time now, struct node_req
 	else if (rc < 0)
 		node_answer_engine(n, r, rc, dtss_sched_seq(n->sched));
 	else
-		node_log_task(n, r, &view, dtss_sched_seq(n->sched));
+		node_log_live_task(n, r, &view);
 }
 
 static int node_log_wants_success(const struct node_request *r)
@@ -252,6 +260,16 @@ int node_log_may_see_payload(const struct node_request *r, const struct dtss_tas
 	       dtss_principal_may_task(r->principal, DTSS_RIGHT_WORK, view);
 }
 
+/* Returns 1 if an empty stream gets a notice. Only a finished job's does, since real text could otherwise follow at its offsets. */
+static int node_log_needs_notice(const struct node_request *r, const struct dtss_task_view *view)
+{
+	const struct dtss_log_chunk *chunk = &OP_LOG(r).chunk;
+	const int is_text = chunk->stream == DTSS_LOG_STDOUT || chunk->stream == DTSS_LOG_STDERR;
+	const int is_final = dtss_task_state_terminal(view->state) && r->answer.u.log.ended;
+
+	return is_text && is_final && chunk->offset == 0 && (r->links.flow & FLOW_DROPPED_LOGS) != 0;
+}
+
 /* Whether it has ended is looked at before its bytes are: what came last is then in them. */
 void node_log_task(struct dtss_node *n, struct node_request *r, const struct dtss_task_view *view, uint64_t seq)
 {
@@ -296,8 +314,9 @@ void node_log_task(struct dtss_node *n, struct node_request *r, const struct dts
 					attempt->fence;
 	r->answer.u.log.attempt = attempt->attempt;
 	r->answer.u.log.ended = attempt->state == DTSS_ATTEMPT_ENDED && !node_log_is_returned(view);
+	OP_LOG(r).needs_notice = node_log_needs_notice(r, view);
 	/* A client that follows a new attempt reads its empty streams several times, which is not worth the round trips. */
-	if (node_store_is_remote(n) && node_log_is_output(OP_LOG(r).chunk.stream) &&
+	if (node_store_is_remote(n) && node_log_is_output(OP_LOG(r).chunk.stream) && !OP_LOG(r).needs_notice &&
 	    OP_LOG(r).chunk.fence > n->ops->output_fence) {
 		r->answer.u.log.offset = OP_LOG(r).chunk.offset;
 		node_answer(n, r, 0, seq);
@@ -350,7 +369,12 @@ static void log_resume(struct dtss_node *n, struct dtss_time now, struct node_re
 		return;
 	}
 	r->answer.u.log.offset = done->u.log.offset;
-	if (done->result == 0 && done->type == DTSS_STORE_LOG_READ) {
+	if (done->result == 0 && done->u.log.len == 0 && OP_LOG(r).needs_notice) {
+		const size_t len = sizeof LOG_DROPPED_NOTICE - 1;
+
+		r->answer.u.log.data = LOG_DROPPED_NOTICE;
+		r->answer.u.log.len = len < OP_LOG(r).chunk.len ? len : OP_LOG(r).chunk.len;
+	} else if (done->result == 0 && done->type == DTSS_STORE_LOG_READ) {
 		uint8_t *data = keep_bytes(&r->keep, done->u.log.data, done->u.log.len);
 
 		r->answer.u.log.data = data;

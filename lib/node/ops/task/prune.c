@@ -18,7 +18,6 @@
  */
 #define PRUNE_HIGH_PERCENT 90  /* of the limit; pruning starts here */
 #define PRUNE_LOW_PERCENT 80   /* and ends here */
-#define PRUNE_LOG_PERCENT 50   /* The logs of jobs stop here, so that they never start the pruning. */
 #define PRUNE_LATE_PERCENT 125 /* From here on the store is full even if pruning is only behind. */
 #define PRUNE_KEY_PARTS 3      /* Keys may take this part of the limit. */
 #define PRUNE_TASK_PARTS 4 /* So may the unfinished tasks of a bounded store, which leaves room for their results. */
@@ -32,6 +31,16 @@
 #define PRUNE_GUARDED_PARTS 2 /* Guarded tasks may take this part of the limit. */
 #define PRUNE_RUN_PARTS 4     /* The records of runs may take this part of the limit. */
 #define PRUNE_RUN_BYTES 2048  /* the estimated size of one record with its indexes */
+
+/*
+ * A store cannot remove a log without its task. Beyond PRUNE_LOG_ANY_PERCENT, it therefore takes only the logs that pruning can
+ * soon make room for, and so little of each that one job does not displace the history of many.
+ */
+#define PRUNE_LOG_ANY_PERCENT 50
+#define PRUNE_LOG_PERCENT 95     /* No log is stored beyond this, where pruning is behind. */
+#define PRUNE_LOG_LIVE_PARTS 4   /* The logs of unfinished jobs may take this part of the limit. */
+#define PRUNE_LOG_JOB_PARTS 1000 /* The log of one job may take this part, */
+#define PRUNE_LOG_JOB_BYTES 4096 /* or this much in a small store. */
 
 static uint64_t prune_mark(const struct dtss_node *n, uint64_t percent)
 {
@@ -152,14 +161,32 @@ static uint64_t prune_appending_bytes(const struct dtss_node *n)
 	return bytes;
 }
 
-int node_store_takes_log(struct dtss_node *n, size_t len)
+/* Returns 1 if the job's log may grow at the expense of the oldest finished tasks. */
+static int prune_makes_room_for_log(const struct dtss_node *n, const struct streams_view *job, size_t len)
 {
-	const uint64_t mark = prune_mark(n, PRUNE_LOG_PERCENT), bytes = n->store_info.bytes + len;
+	const uint64_t limit = n->store_info.bytes_max, job_bytes = job->log_bytes + len;
 
-	if (n->store_info.bytes_max == 0 || (bytes <= mark && prune_appending_bytes(n) <= mark - bytes))
+	if (n->ops->prune.exhausted || node_prune_protects(n, job->queue, DTSS_TASK_SUCCEEDED))
+		return 0;
+	if (streams_log_bytes(n->sched) + len > limit / PRUNE_LOG_LIVE_PARTS)
+		return 0;
+	return job_bytes <= PRUNE_LOG_JOB_BYTES || job_bytes <= limit / PRUNE_LOG_JOB_PARTS;
+}
+
+int node_store_takes_log(struct dtss_node *n, dtss_task_id id, const struct streams_view *job, size_t len)
+{
+	const uint64_t bytes = n->store_info.bytes + len;
+	uint64_t mark;
+
+	if (n->store_info.bytes_max == 0)
 		return 1;
-	n->ops->prune.lost.logs++;
-	return 0;
+	mark = prune_mark(n, prune_makes_room_for_log(n, job, len) ? PRUNE_LOG_PERCENT : PRUNE_LOG_ANY_PERCENT);
+	if (bytes > mark || prune_appending_bytes(n) > mark - bytes) {
+		n->ops->prune.lost.logs++;
+		return 0;
+	}
+	streams_count_log(n->sched, id, len);
+	return 1;
 }
 
 int node_store_refuse_chunk(struct dtss_node *n, struct dtss_time now, struct node_request *r)

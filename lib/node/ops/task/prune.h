@@ -8,6 +8,7 @@
 /* The size limit of a store; see bytes_max in struct dtss_store_info. */
 
 struct node_request;
+struct streams_view;
 
 struct node_prune {
 	uint64_t serial; /* of the ENDED in flight; 0: none */
@@ -38,8 +39,8 @@ uint64_t node_parked_next_ns(const struct dtss_node *n);
 void node_parked_resume(struct dtss_node *n, struct dtss_time now);
 /* Returns 1 if the store is at its limit, and pruning does not help. New tasks and output are rejected then. */
 int node_store_lacks_room(const struct dtss_node *n, int is_follow_up);
-/* Returns 1 if the store has room for so many more bytes of a job's log. Otherwise it counts them as lost. */
-int node_store_takes_log(struct dtss_node *n, size_t len);
+/* Returns 1 if the store has room for so many more bytes of a running job's log. It counts them as taken or as lost. */
+int node_store_takes_log(struct dtss_node *n, dtss_task_id id, const struct streams_view *job, size_t len);
 /* Returns how many bytes the unfinished tasks may take of a bounded store, or UINT64_MAX for another store. */
 uint64_t node_store_share(const struct dtss_node *n);
 int node_store_is_full(const struct dtss_node *n); /* also 1 if the unfinished tasks exceed their share or limit */

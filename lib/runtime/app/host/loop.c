@@ -112,7 +112,7 @@ static void host_log_losses(struct host *host, struct dtss_time now)
 			      "dtss: store_bytes_max has removed the oldest records of scheduled runs (%" PRIu64 ")\n",
 			      lost->runs - old->runs);
 	if (lost->logs > 0 && old->logs == 0)
-		(void)fprintf(stderr, "dtss: the logs of jobs are dropped while the store exceeds a quarter of "
+		(void)fprintf(stderr, "dtss: the logs of some jobs are dropped to stay within "
 				      "store_bytes_max; such jobs have the warning dropped_logs\n");
 	host->logged = *lost;
 	host->losses_ns = now.mono_ns + LOOP_WARN_MS * NS_PER_MS;

@@ -491,6 +491,28 @@ def a_lease_belongs_to_its_token():
 
 
 @scenario
+def a_reader_gets_no_log_and_no_values():
+    server = Server(token="root-secret-of-some-length")
+    reader, operator = (server.call("/tokens", {"name": role, "role": role})["token"] for role in ("reader", "operator"))
+    task, lease = submit(server), one(server)
+    act(server, lease, "log", log="private line", offset=0)
+    act(server, lease, "log", values=["private value"], offset=0)
+    act(server, lease, "fail", log="private end", error="broken", retry=False)
+    http = Client(server.url)
+    for path in "log?stream=stderr", "log?stream=stderr&follow=true", "tail?stream=stderr", "values":
+        has(http.request(f"/tasks/{task}/{path}", token=operator).text, "private")
+        status, error = http.probe(f"/tasks/{task}/{path}", token=reader)
+        same(status, 403)
+        has(json.dumps(error), "payload")
+    for follow in False, True:
+        fails("PERMISSION_DENIED", "payload", server.stub(token=reader).Logs, id=task, stream="STREAM_STDERR",
+              follow=follow)
+    has(next(server.stub(token=operator).Logs(id=task, stream="STREAM_STDERR")).data.decode(), "private line")
+    for path in "/tasks", f"/tasks/{task}", f"/tasks/{task}/explain", "/failures", "/errors", "/events?after=0":
+        assert "private" not in json.dumps(http.call(path, token=reader)), path
+
+
+@scenario
 def bad_requests_change_nothing():
     server = Server("memory")
     task, lease = submit(server), one(server)

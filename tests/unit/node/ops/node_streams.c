@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <dtss/private/losses.h>
+#include "core/driver.h"
 #include "node/kernel/node.h"
 #include "support/rig.h"
 
@@ -318,6 +319,71 @@ static void fill_store(uint64_t bytes)
 	r.node->store_info.bytes_max = r.gate->bytes_max;
 }
 
+/* The size limit may then remove finished tasks. */
+static void keep_briefly(void)
+{
+	const struct dtss_retention_rule rule = { .age_ms = DAY_MS };
+	const struct dtss_retention policy = { .size = sizeof policy, .rules = &rule, .rule_count = 1 };
+
+	ck_assert_int_eq(dtss_node_retention(r.node, &policy), 0);
+}
+
+START_TEST(a_store_full_of_history_takes_the_start_of_a_log)
+{
+	keep_briefly();
+	fill_store(890000);
+	ck_assert_int_eq(append(DTSS_LOG_STDERR, 0, value, 4000), 0);
+	resume();
+	ck_assert_int_eq(append(DTSS_LOG_STDOUT, 0, value, 96), 0);
+	ck_assert(!has_dropped_logs());
+	ck_assert_int_eq(append(DTSS_LOG_STDOUT, 96, "x", 1), DTSS_E_TOO_BIG);
+	ck_assert(has_dropped_logs());
+	ck_assert_uint_eq(streams_log_bytes(r.node->sched), 4096);
+	end_with((struct dtss_typed_outcome){ .cause = DTSS_CAUSE_EXIT });
+	rig_pass(&r, 10);
+	ck_assert_uint_eq(streams_log_bytes(r.node->sched), 0);
+	ck_assert_uint_eq(read_all(DTSS_LOG_STDERR, 0), 4000);
+}
+END_TEST
+
+/* Pruning is behind, or has nothing to remove, or another unfinished job has logged a quarter of the limit. */
+START_TEST(a_log_is_dropped_if_pruning_cannot_make_room)
+{
+	const struct dtss_task_spec spec = rig_spec("job");
+
+	keep_briefly();
+	if (_i == 2) {
+		fill_store(0);
+		ck_assert_int_eq(append(DTSS_LOG_STDERR, 0, value, 250000), 0);
+		end_with((struct dtss_typed_outcome){
+			.cause = DTSS_CAUSE_RELEASED, .circumstance = DTSS_CIRCUMSTANCE_DELAY, .delay_ms = DAY_MS });
+		id = rig_local_submit(&r, &spec);
+		ck_assert(is_assigned());
+	}
+	fill_store((const uint64_t[]){ 950000, 910000, 600000 }[_i]);
+	if (_i == 1)
+		rig_pass(&r, 10);
+	ck_assert_int_eq(append(DTSS_LOG_STDOUT, 0, "x", 1), DTSS_E_TOO_BIG);
+	ck_assert_int_eq(record(DTSS_STEP_VALUE, 1000), 0);
+	ck_assert_int_eq(append(DTSS_LOG_RESULT, 0, value, 1000), 0);
+	ck_assert_uint_ne(rig_local_submit(&r, &spec).v, 0);
+}
+END_TEST
+
+START_TEST(the_reader_of_a_dropped_log_gets_a_notice)
+{
+	fill_store(600000);
+	ck_assert_int_eq(append(DTSS_LOG_STDOUT, 0, "x", 1), DTSS_E_TOO_BIG);
+	ck_assert_int_eq(append(DTSS_LOG_FAILURE, 0, "trace", 5), 0);
+	expect_output(0, "");
+	end_with((struct dtss_typed_outcome){ .cause = DTSS_CAUSE_EXIT });
+	rig_pass(&r, 10);
+	expect_output(0, "[dtss: log text of this job was dropped; see dropped_logs in dtss_warnings(7)]\n");
+	ck_assert_uint_eq(read_all(DTSS_LOG_STDERR, 0), 5);
+}
+END_TEST
+
+/* Without a retention policy, the size limit removes no task. */
 START_TEST(a_store_that_is_half_full_drops_logs_and_nothing_else)
 {
 	fill_store(499990);
@@ -611,6 +677,9 @@ Suite *suite_unit_node_streams(void)
 			    LEASE_WORKER + 1);
 	tcase_add_test(tcase, a_lease_counts_its_snoozes_until_it_logs);
 	tcase_add_test(tcase, a_full_log_drops_text_but_not_a_failure);
+	tcase_add_test(tcase, a_store_full_of_history_takes_the_start_of_a_log);
+	tcase_add_loop_test(tcase, a_log_is_dropped_if_pruning_cannot_make_room, 0, 3);
+	tcase_add_test(tcase, the_reader_of_a_dropped_log_gets_a_notice);
 	tcase_add_test(tcase, a_store_that_is_half_full_drops_logs_and_nothing_else);
 	tcase_add_test(tcase, a_store_that_is_half_full_takes_the_output_of_an_older_worker);
 	tcase_add_test(tcase, a_log_line_shares_the_commit_of_its_outcome);
