@@ -48,8 +48,8 @@ struct streams_view {
 int streams_get(const struct dtss_sched *s, dtss_task_id id, uint64_t fence, struct streams_view *ret_view);
 
 /*
- * Counts bytes of the log of a task that has a live attempt, until the task leaves the engine. The counts are not stored and decide
- * nothing in the engine, so they start at 0 on a new leader.
+ * Counts bytes of the log of a task that has a live attempt, until the task leaves the engine. The counts are not stored and
+ * decide nothing in the engine, so they start at 0 on a new leader.
  */
 void streams_count_log(struct dtss_sched *s, dtss_task_id id, size_t len);
 /* Returns the counted bytes of all tasks in the engine. */

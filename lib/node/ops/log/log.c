@@ -260,7 +260,7 @@ int node_log_may_see_payload(const struct node_request *r, const struct dtss_tas
 	       dtss_principal_may_task(r->principal, DTSS_RIGHT_WORK, view);
 }
 
-/* Returns 1 if an empty stream gets a notice. Only a finished job's does, since real text could otherwise follow at its offsets. */
+/* Returns 1 if an empty stream gets a notice. The job must have finished, or real text could follow at those offsets. */
 static int node_log_needs_notice(const struct node_request *r, const struct dtss_task_view *view)
 {
 	const struct dtss_log_chunk *chunk = &OP_LOG(r).chunk;

@@ -499,7 +499,7 @@ def a_reader_gets_no_log_and_no_values():
     act(server, lease, "log", values=["private value"], offset=0)
     act(server, lease, "fail", log="private end", error="broken", retry=False)
     http = Client(server.url)
-    for path in "log?stream=stderr", "log?stream=stderr&follow=true", "tail?stream=stderr", "values":
+    for path in "log?stream=stderr", "log?stream=stderr&follow=1", "tail?stream=stderr", "values":
         has(http.request(f"/tasks/{task}/{path}", token=operator).text, "private")
         status, error = http.probe(f"/tasks/{task}/{path}", token=reader)
         same(status, 403)
@@ -509,7 +509,8 @@ def a_reader_gets_no_log_and_no_values():
               follow=follow)
     has(next(server.stub(token=operator).Logs(id=task, stream="STREAM_STDERR")).data.decode(), "private line")
     for path in "/tasks", f"/tasks/{task}", f"/tasks/{task}/explain", "/failures", "/errors", "/events?after=0":
-        assert "private" not in json.dumps(http.call(path, token=reader)), path
+        response = http.request(path, token=reader)
+        same((path, response.status, "private" in response.text), (path, 200, False))
 
 
 @scenario

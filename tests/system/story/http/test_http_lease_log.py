@@ -3,7 +3,9 @@
 
 import json
 
-from harness import Scheduler, same, scenario
+import pytest
+
+from harness import Scheduler, has, same, scenario, until
 
 ASKING = {"worker": "w", "handlers": ["h"], "release": 10, "wait_ms": 30000}
 
@@ -173,3 +175,21 @@ def a_revocation_and_a_shutdown_end_a_stream():
     same([*revoked], [])
     server.stop()
     same([*other], [])
+
+
+@pytest.mark.needs("raft")
+def test_a_store_full_of_history_keeps_the_logs_of_new_jobs():
+    server = Scheduler("raft:raft", "store_bytes_max = 4194304\n")
+    until(server.leads, "the scheduler leads")
+
+    def run(log):
+        task = server.call("/tasks", {"handler": "h"})["id"]
+        Lease(server).post("complete", log=log, result="r" * 50000)
+        return task
+
+    first = run("first")
+    for _ in range(120):
+        run("line")
+    until(lambda: server.request(f"/tasks/{first}").status == 404, "the oldest job is removed")
+    until(lambda: log_of(server, run("recent")) == "recent\n", "a new job has its log")
+    has(log_of(server, run("x" * 5000)), "dropped_logs")
