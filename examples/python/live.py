@@ -25,9 +25,10 @@ def model(prompt: str) -> Iterator[str]:
         yield word + " "
 
 
-@q.step
+@q.step(retries=2)
 def write(prompt: str) -> str:
     text = ""
+    dtss.emit({"replace": text})  # A second try must not continue the text of the first.
     for token in model(prompt):
         dtss.emit({"append": token})
         text += token

@@ -20,7 +20,7 @@ from ._exceptions import NOT_FOUND, Error, Refused, Stopped
 from ._interrupt import aside, deadline
 from ._native import OVERRUN_S
 from ._records import Cursor, Page
-from ._replay import require_step
+from ._replay import must_not_start, require_step
 from ._safe_points import checkpoint, interruptible
 
 if TYPE_CHECKING:
@@ -38,7 +38,7 @@ def emit(value: Any) -> None:
     Append a JSON value of at most 64 KiB to the stream of the current job, which others read with Job.stream().
 
     The call does not wait for the scheduler. It raises Refused if the attempt's values would exceed 16 MiB, or if the
-    scheduler has refused earlier ones.
+    scheduler has refused earlier ones. Like a step, it raises Stopped if the job was cancelled or has timed out.
     """
     attempt = _capture.writer()
     if attempt is None or attempt._pid != os.getpid():
@@ -49,6 +49,9 @@ def emit(value: Any) -> None:
         raise Refused(c.DTSS_E_TOO_BIG, f"the emitted value is {len(data)} bytes; the limit is {c.DTSS_EMIT_LEN_MAX}")
     if attempt._is_output_closed:
         raise Error(f"job {attempt.job} has already ended or is suspended; let the job wait for this call")
+    if must_not_start(attempt):
+        raise Stopped("the value was not emitted, because the job has to stop",
+                      reason=attempt._host.stop_reason(attempt._work))
     code = 0 if attempt._is_muted else attempt._host.emit(attempt._work, data)
     if code == c.DTSS_E_FULL:
         raise Refused(code, f"the values of one attempt are limited to {c.DTSS_LOG_STREAM_MAX >> 20} MiB, and by the "

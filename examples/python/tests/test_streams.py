@@ -4,6 +4,7 @@ import asyncio
 import sqlite3
 import sys
 import threading
+import time
 
 import pytest
 
@@ -152,3 +153,24 @@ def test_the_fixture_cancels_the_job_of_a_late_row(dtss_inline, memory, place):
 
     parent.submit().cancel()
     assert memory.job(refs[0]).info().reason == "parent_cancelled" and not list(memory.job(refs[0]).stream())
+
+
+def test_emit_stops_a_cancelled_job_in_a_thread_and_allows_its_cleanup(memory):
+    @memory.task
+    def talk():
+        try:
+            while True:
+                dtss.emit("token")
+                time.sleep(0.01)
+        except dtss.Stopped as stop:
+            dtss.emit(stop.reason)
+            raise
+
+    job = talk.submit()
+    worker = threading.Thread(target=memory.work, kwargs={"until_idle": True})
+    worker.start()
+    stream = job.stream(timeout=30)
+    assert next(stream).value == "token"
+    job.cancel()
+    assert values(stream)[-1] == "cancel"
+    worker.join(30)
