@@ -40,7 +40,7 @@ class InlineOutput:
         """Add the worker's own text to stderr, on a new line and beyond the limit."""
         with self._lock:
             stderr = self._logs.setdefault(c.DTSS_LOG_STDERR, bytearray())
-            if text and stderr and not stderr.endswith(b"\n"):
+            if text and stderr[-1:] not in (b"", b"\n"):
                 stderr += b"\n"
             stderr += text.encode(errors="replace")
 

@@ -291,7 +291,7 @@ class Job(Generic[R]):
         view, hub, text = self._view(), self.queue._hub, b""
         for name in LOG_STREAMS if stream is None else [stream]:
             data = hub.output(view.id, view.attempts, LOG_STREAMS[name])
-            if text and data and not text.endswith(b"\n"):
+            if data and text[-1:] not in (b"", b"\n"):
                 text += b"\n"
             text += data
         return text.decode(errors="replace")

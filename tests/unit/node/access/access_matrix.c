@@ -212,6 +212,22 @@ static dtss_task_id target(const struct side *side, const struct row *row)
 	return row->type == R(RELEASE) ? side->held : side->ready;
 }
 
+static int ask_values(const struct dtss_principal *p, const struct side *side, const struct row *row)
+{
+	const struct dtss_values_read values = { sizeof values, .task = row->variant ? side->finished : side->running };
+
+	return ask_as(p, (struct dtss_request){ .type = R(VALUES), .u.values = &values });
+}
+
+static int ask_limit_set(const struct dtss_principal *p, const struct side *side)
+{
+	const struct dtss_limit_settings limit = { .size = sizeof limit,
+						   .key = side->name,
+						   .fields = DTSS_SHARE_RATE | DTSS_SHARE_REMOVE };
+
+	return ask_as(p, (struct dtss_request){ .type = R(LIMIT_SET), .u.limit_settings = &limit });
+}
+
 static int ask_request(const struct dtss_principal *p, const struct side *side, const struct row *row)
 {
 	const struct dtss_task_spec spec = spec_in(side->queue);
@@ -229,13 +245,9 @@ static int ask_request(const struct dtss_principal *p, const struct side *side, 
 	const struct dtss_what_if what_if = { .size = sizeof what_if,
 					      .since_ns = rig_now(&callers.rig).wall_ns - 1000000000 };
 	const struct dtss_log_chunk chunk = { .fence = side->fence, .stream = row->variant, .data = "1\n", .len = 2 };
-	const struct dtss_values_read values = { sizeof values, .task = row->variant ? side->finished : side->running };
 	const struct dtss_queue_settings queue = { .size = sizeof queue,
 						   .queue = side->queue,
 						   .fields = DTSS_SHARE_PAUSED };
-	const struct dtss_limit_settings limit = { .size = sizeof limit,
-						   .key = side->name,
-						   .fields = DTSS_SHARE_RATE | DTSS_SHARE_REMOVE };
 	const struct dtss_limit_query owned = { .size = sizeof owned, .owner = side->name };
 	const struct dtss_wait wait = { sizeof wait, side->running, side->fence, "receive", .message_name = "go" };
 	const struct dtss_send message = { sizeof message, side->running, .name = "go" };
@@ -251,7 +263,6 @@ static int ask_request(const struct dtss_principal *p, const struct side *side, 
 		{ .type = R(EVENTS) },
 		{ .type = R(LOG_READ), .u.log_read = { side->running, 0, { .stream = row->variant, .len = 1 } } },
 		{ .type = R(LOG_APPEND), .u.log_append = { side->running, chunk } },
-		{ .type = R(VALUES), .u.values = &values },
 		{ .type = R(WAIT), .u.wait = &wait },
 		{ .type = R(SEND), .u.send = &message },
 		{ .type = R(HEARTBEAT), .u.heartbeat = &hb },
@@ -266,7 +277,6 @@ static int ask_request(const struct dtss_principal *p, const struct side *side, 
 		{ .type = R(RECENT_GROUPS), .u.groups.limit = 100 },
 		{ .type = R(QUEUES), .u.queues.limit = 100 },
 		{ .type = R(QUEUE_SET), .u.queue_settings = &queue },
-		{ .type = R(LIMIT_SET), .u.limit_settings = &limit },
 		{ .type = R(LIMITS), .u.limit_query = row->variant ? &owned : NULL },
 		{ .type = R(WAIT_CHECK), .u.wait_check = { side->running, side->running, side->fence } },
 		{ .type = R(TOKEN), .u.tokens = &tokens },
@@ -279,6 +289,10 @@ static int ask_request(const struct dtss_principal *p, const struct side *side, 
 	for (size_t i = 0; i < sizeof requests / sizeof requests[0]; i++)
 		if (requests[i].type == row->type)
 			return ask_as(p, requests[i]);
+	if (row->type == R(LIMIT_SET))
+		return ask_limit_set(p, side);
+	if (row->type == R(VALUES))
+		return ask_values(p, side, row);
 	if (row->type == R(RUNS))
 		return ask_runs(p, side, row->variant);
 	return row->type == R(SCHEDULE) ? ask_schedule(p, side, row->variant) :
