@@ -7,7 +7,7 @@ tmp=$(mktemp -d) && trap 'rm -rf "$tmp"' EXIT
 code=0
 complain() { echo "abi: $*"; code=1; }
 
-api() { cat include/dtss/*.h lib/node/*/tune.h lib/node/ops/task/prune.h lib/agent/tune.h | tr '\n' ' ' | grep -o 'DTSS_API [^;(]*(' | sed -n 's/.*[ *]\(dtss_[a-z0-9_]*\)($/\1/p' | LC_ALL=C sort; }
+api() { cat include/dtss/*.h lib/node/*/tune.h include/dtss/private/losses.h lib/agent/tune.h | tr '\n' ' ' | grep -o 'DTSS_API [^;(]*(' | sed -n 's/.*[ *]\(dtss_[a-z0-9_]*\)($/\1/p' | LC_ALL=C sort; }
 exports() { nm -D --defined-only "$1" | awk '$2 != "A" { sub(/@.*/, "", $3); print $3 }' | LC_ALL=C sort; }
 mapped() { sed -n 's/^[ \t]*\(dtss_[a-z0-9_]*\);.*/\1/p' "$1" | LC_ALL=C sort; }
 same() { diff "$tmp/$1" "$tmp/$2" | sed -n "s/^< /abi: $3: in $1, not in $2: /p; s/^> /abi: $3: in $2, not in $1: /p" | grep . && code=1; }

@@ -153,7 +153,7 @@ static void print_jobs(const struct cli *cli, struct job_tree *t)
 		place_job(t, i);
 	t->graph.name = t->graph.nodes[0].name;
 	graph_print(cli, &t->graph);
-	fflush(stdout);
+	(void)fflush(stdout);
 	if (t->is_cut)
 		say("the tree is cut after %d jobs; dtss ls --ancestor %lld lists all", GRAPH_JOBS_MAX,
 		    (long long)task_number(json_array_get(t->jobs, 0), "id"));

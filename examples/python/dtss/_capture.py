@@ -3,8 +3,8 @@
 Copies log records, and the text that is written to sys.stdout and sys.stderr, into the log of the job that wrote them.
 
 A logging handler would not do: it would disable basicConfig() and logging.lastResort, miss the loggers that do not
-propagate, and be removed by dictConfig(). So this module wraps Logger.callHandlers() and Handler.format(). It also wraps
-the write() of each stream, which stays the same object because handlers hold references to it.
+propagate, and be removed by dictConfig(). So this module wraps Logger.callHandlers() and Handler.format(). It also
+wraps the write() of each stream, which stays the same object because handlers hold references to it.
 """
 from __future__ import annotations
 

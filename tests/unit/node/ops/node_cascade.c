@@ -7,7 +7,7 @@
 Suite *suite_unit_node_cascade(void);
 
 #define KEY_TTL_MS 60000
-#define MANY (5 * DTSS_STEP_MAX)
+#define MANY ((size_t)5 * DTSS_STEP_MAX)
 
 static struct dtss_answer answer;
 static struct dtss_submitter root;

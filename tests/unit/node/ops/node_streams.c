@@ -265,7 +265,7 @@ static int has_dropped_logs(void)
 START_TEST(a_job_that_logs_and_snoozes_5000_times_keeps_every_line)
 {
 	change_worker(_i);
-	for (int i = 0; i < 5000; i++) {
+	for (size_t i = 0; i < 5000; i++) {
 		ck_assert_int_eq(append(DTSS_LOG_STDERR, 0, value + 2 * i, 2), 0);
 		resume();
 	}
