@@ -80,6 +80,7 @@ class Run:
         self.backlog = Backlog()
         self.cancellation: Optional[View] = None  # how the job ends, or would have ended, now that it is cancelled
         self.parent: Optional[Run] = None  # the job that it is attached to
+        self.keeps_children = False  # It is durable, so a retry does not submit its children again.
         self.output, self.notes = InlineOutput(queue.token), ""
         self.next_history: int = c.DTSS_HISTORY_COPY  # the field history of its next run
         self.started_ns = self.finished_ns = 0
@@ -101,6 +102,15 @@ class Run:
         run = self
         while run.parent:
             yield (run := run.parent)
+
+    def resumes_with(self, root: Run) -> bool:
+        """Whether the job was cancelled with the root, and no retry of an ancestor would submit it again."""
+        for each in self.ancestors():
+            if each.id in root.names:
+                return each.keeps_children and self.view.reason == "parent_cancelled" and not self.view.retried_by
+            if each.is_cancelled and not (each.cancellation is PARENT_CANCELLED and each.keeps_children):
+                break
+        return False
 
     @property
     def is_early(self) -> bool:
@@ -231,6 +241,8 @@ class InlineHub:
 
     def _owner(self, parent: Optional[Run], submitter: Any) -> Optional[Run]:
         """Return the job to which a submission is attached."""
+        if parent and submitter.durable:
+            parent.keeps_children = True
         return parent if parent and not submitter.detach and (submitter.durable or parent.parent) else None
 
     def _recipient(self, send: Any) -> Run:
@@ -601,11 +613,14 @@ class InlineHub:
 
     def _retry_with_dependents(self, run: Run) -> int:
         """Retry the job, and then the jobs that were skipped after it, one level of dependents at a time."""
+        is_cancelled = run.view.state == "cancelled"
         with self._lock:
             skipped = [each for each in self._runs.values() if each.view.state == "skipped"]
-        retries = {self._retry(run)}
+            descendants = [each for each in self._runs.values() if is_cancelled and each.resumes_with(run)]
+        descendants.sort(key=lambda each: (-len(list(each.ancestors())), min(each.names)))
+        retries = self._retry(*descendants, run)
         while followers := [each for each in skipped if self._follows(each, retries)]:
-            retries.update(map(self._retry, followers))
+            retries.update(*map(self._retry, followers))
         return run.view.retried_by
 
     def _follows(self, run: Run, retries: Set[int]) -> bool:
@@ -618,7 +633,14 @@ class InlineHub:
             return False
         return any(id in retries for id, _ in after) and all(each.id in retries for each in self._obstacles(after))
 
-    def _retry(self, run: Run) -> int:
+    def _retry(self, *runs: Run) -> Set[int]:
+        """Create all retries before one runs, because a job below a cancelled one cannot submit."""
+        retries = [self._replace(run) for run in runs]
+        for new in retries:
+            self._dispatch(new)
+        return {new.id for new in retries}
+
+    def _replace(self, run: Run) -> Run:
         new = self._add(run.queue, run.spec)
         new.not_before_ns, new.parent = 0, run.parent
         new.names |= run.names
@@ -628,8 +650,7 @@ class InlineHub:
             new.history, new.done = run.history, set(run.done)
         new.after, new.met = ([], run.after + run.met) if run.started_ns else (run.after, run.met)
         run.view, run.replacement = run.view._replace(retried_by=new.id), new
-        self._dispatch(new)
-        return new.id
+        return new
 
     def describe(self, id: int, convert: Callable[[Any], Any]) -> Any:
         return convert(self._run(id).entry())

@@ -85,6 +85,16 @@ def define(q):
         if waits:
             dtss.receive("never")
 
+    @q.task(name="echo", durable=True)
+    def echo():
+        return dtss.receive("go")
+
+    @q.task(name="fan", durable=True)
+    def fan():
+        awaited, other = echo.submit(), echo.submit()
+        dtss.emit([awaited.id, other.id])
+        return awaited.result()
+
     return SimpleNamespace(q=q, **q.tasks)
 
 

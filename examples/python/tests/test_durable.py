@@ -174,7 +174,7 @@ def test_the_failure_of_a_child_is_recorded_only_if_the_parent_survives_it(flows
 
 
 @pytest.mark.parametrize("flows", ["threads"], indirect=True)
-def test_a_cancelled_pipeline_continues_once_its_child_is_retried(flows):
+def test_a_cancelled_pipeline_continues_with_its_retry(flows):
     job = flows.delegate.submit()
     flows.waits(job, "awaiting_jobs")
     child = flows.q.job(flows.q.jobs(task="collect")[0].id)
@@ -182,10 +182,8 @@ def test_a_cancelled_pipeline_continues_once_its_child_is_retried(flows):
     job.cancel()
     assert child.info().reason == "parent_cancelled"
     job = job.retry()
-    with pytest.raises(dtss.Failed, match="cancelled with the job that started it"):
-        job.result(30)
-    child.retry().send("item", 1)
-    assert job.retry().result(30) == [1]
+    child.send("item", 1)
+    assert job.result(30) == [1]
 
 
 def test_the_steps_of_other_threads_finish_before_the_suspension(flows):

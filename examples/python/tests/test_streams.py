@@ -135,6 +135,22 @@ def test_a_cancellation_reaches_the_attached_descendants(talkers, place, waits):
     assert job.state == ("cancelled" if waits else "succeeded")
     for survivor in detached, talkers.q.job(independent.result(30)):
         place.until(lambda: survivor.info().reason == "awaiting_message")
+    if waits:
+        job.retry()
+        place.until(lambda: [each.info().reason for each in attached] == ["awaiting_message"] * 3)
+
+
+def test_the_retry_of_a_cancelled_job_continues_its_descendants(talkers, place):
+    job = talkers.fan.submit()
+    children = [talkers.q.job(id) for id in next(job.stream(timeout=30)).value]
+    job.cancel()
+    assert [child.state for child in children] == ["cancelled"] * 2
+    retry = job.retry()
+    for child in children:
+        child.send("go", child.id)
+    assert retry.result(30) == children[0].id
+    assert children[1].result(30) == children[1].id  # The parent never awaits this one.
+    assert sorted(each.state for each in talkers.q.jobs(task="echo")) == ["cancelled"] * 2 + ["succeeded"] * 2
 
 
 def test_the_fixture_cancels_the_job_of_a_late_row(dtss_inline, memory, place):

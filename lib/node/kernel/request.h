@@ -81,6 +81,7 @@ union request_op {
 		struct node_bytes record;   /* the TASK record of the old task */
 		uint64_t origin;            /* the array whose unsuccessful indices are replaced, or 0 */
 		struct node_reopen *reopen; /* NULL unless it needs a second task: ops/deps/array_reopen.c */
+		struct revival *revival;    /* NULL unless it retries descendants first: ops/deps/revive.c */
 		uint8_t all_indices;        /* 1: an array runs its succeeded indices again too. */
 		uint8_t orders;             /* 1: it is part of a bulk retry, and lets its dependencies go first. */
 		uint8_t postponed;          /* 1: it has found such a dependency. */

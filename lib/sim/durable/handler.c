@@ -407,9 +407,12 @@ static void handler_got_result(struct durable *d, struct durable_run *run, const
 {
 	const struct durable_op *ops = run->job->ops;
 	const dtss_task_id child = handler_fetched_child(run);
-	const int is_missing = answer->result != 0 || answer->u.log.len != sizeof child.v;
+	uint64_t result = 0;
 
-	if (is_missing ? !run->job->may_be_cancelled : memcmp(answer->u.log.data, &child.v, sizeof child.v) != 0)
+	if (answer->result == 0 && answer->u.log.len == sizeof result)
+		memcpy(&result, answer->u.log.data, sizeof result);
+	/* A cancelled child has no result, and its retry returns a higher ID. */
+	if (result != child.v && !(run->job->may_be_cancelled && (result == 0 || result > child.v)))
 		sim_violate(d->sim, "S79", "a child has the wrong result", child.v, answer->u.log.len);
 	if (++run->fetched < ops[ops[run->at].submit].child_count)
 		return;
@@ -481,6 +484,16 @@ static void handler_answered(struct durable *d, struct dtss_node *node, struct d
 
 /* ---- the worker ---- */
 
+/* A child that was cancelled with its parent is retried with it too. Only the engine can tell such a retry from a duplicate. */
+static int handler_may_be_retry(struct durable *d, const struct durable_run *run)
+{
+	struct dtss_sched *sched = dtss_node_sched(d->scheduler);
+	struct dtss_task_view view = { 0 };
+
+	return run->job->may_be_cancelled &&
+	       (sched == NULL || dtss_sched_task_get(sched, run->task, &view) != 0 || view.retry_of.v != 0);
+}
+
 static void handler_take(struct durable *d, struct dtss_node *node, struct durable_run *run)
 {
 	struct dtss_work work;
@@ -490,7 +503,7 @@ static void handler_take(struct durable *d, struct dtss_node *node, struct durab
 		return;
 	payload = work.spec->payload;
 	*run = (struct durable_run){ .job = &d->jobs[payload[0]], .task = work.task, .fence = work.fence };
-	if (work.spec->payload_len == HANDLER_CHILD_PAYLOAD_LEN)
+	if (work.spec->payload_len == HANDLER_CHILD_PAYLOAD_LEN && !handler_may_be_retry(d, run))
 		durable_check_child(d, &run->job->ops[payload[1]].children[payload[2]], work.task);
 	if (work.spec->payload_len == DURABLE_DESCENDANT_PAYLOAD_LEN)
 		run->descendant = &d->descendants[payload[1]];

@@ -58,13 +58,17 @@ void durable_check_verdict(struct durable *d, const struct durable_run *run, con
 
 /* ---- the engine's state ---- */
 
-static int invariant_have_finished(struct dtss_sched *sched, const struct durable_op *submit)
+/* The retry of a child has its payload, which begins with the indices of its parent and of the submit. */
+static int invariant_have_finished(struct durable *d, const struct durable_job *job, uint32_t submit)
 {
-	for (uint32_t i = 0; i < submit->child_count; i++) {
-		struct dtss_task_view view = { 0 };
+	struct dtss_task_filter filter = { .states = DURABLE_UNFINISHED, .limit = 1, .queue = DURABLE_CHILD_QUEUE };
+	struct dtss_task_view view = { 0 };
 
-		if (dtss_sched_task_get(sched, submit->children[i], &view) == 0 &&
-		    !dtss_task_state_terminal(view.state))
+	for (; dtss_sched_task_next(dtss_node_sched(d->scheduler), &filter, &view) == 0; filter.after = view.id.v) {
+		const uint8_t *payload = view.spec->payload;
+		const int is_child = view.spec->payload_len != DURABLE_DESCENDANT_PAYLOAD_LEN;
+
+		if (is_child && payload[0] == job - d->jobs && payload[1] == submit)
 			return 0;
 	}
 	return 1;
@@ -76,8 +80,7 @@ static int invariant_is_satisfied(struct durable *d, const struct durable_job *j
 		return 1;
 	if (op->kind == DURABLE_RECEIVE)
 		return job->sent[op->name] > durable_count_messages(&job->known, DTSS_STEP_WAIT, op->name);
-	return op->kind == DURABLE_JOIN &&
-	       invariant_have_finished(dtss_node_sched(d->scheduler), &job->ops[op->submit]);
+	return op->kind == DURABLE_JOIN && invariant_have_finished(d, job, op->submit);
 }
 
 static int invariant_was_suspended(const struct dtss_attempt_view *attempt)

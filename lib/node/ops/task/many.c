@@ -258,6 +258,7 @@ static int many_is_assigned(const struct dtss_task_view *view)
 static struct many_item many_item(uint32_t verb, const struct dtss_task_view *view)
 {
 	const struct dtss_task_spec *spec = view->spec;
+	const int follows_retries = group_is_final(spec) || keep_links(view)->cancelled_with != 0;
 	struct many_item item = { .id = view->id.v, .first = keep_links(view)->first };
 
 	if (item.first == 0)
@@ -265,7 +266,7 @@ static struct many_item many_item(uint32_t verb, const struct dtss_task_view *vi
 	item.oldest = spec->array_of != 0 ? spec_array_origin(spec) : item.first;
 	item.keeps_retries = verb == DTSS_REQUEST_REMOVE && view->state == DTSS_TASK_SUCCEEDED &&
 			     keep_links(view)->successor != 0;
-	if (view->state == DTSS_TASK_SKIPPED || (verb == DTSS_REQUEST_RETRY && group_is_final(spec)))
+	if (view->state == DTSS_TASK_SKIPPED || (verb == DTSS_REQUEST_RETRY && follows_retries))
 		item.token = MANY_FOLLOWS;
 	else if ((verb == DTSS_REQUEST_CANCEL || many_needs_waiting(verb)) && many_is_assigned(view))
 		item.token = MANY_ASSIGNED;

@@ -213,12 +213,16 @@ END_TEST
 
 START_TEST(a_retry_has_children_again_until_it_is_cancelled)
 {
-	dtss_task_id child;
+	const dtss_task_id local = submit_held(root, 0);
+	dtss_task_id child = submit_held(root, 1);
 
-	(void)submit_held(root, 1);
 	act(DTSS_REQUEST_CANCEL, root.task);
 	finish(root);
+	ck_assert_int_eq(net_ask_task(&net, 0, DTSS_REQUEST_RETRY, root.task, &answer), DTSS_E_STATE);
+	ck_assert_ptr_nonnull(strstr(answer.problem.expected, "dtss retry --ancestor 1 --state cancelled"));
+	act(DTSS_REQUEST_RETRY, child);
 	act(DTSS_REQUEST_RETRY, root.task);
+	ck_assert_uint_eq(answer.u.retry.v, local.v + 2); /* The local child has been retried first. */
 	root = take(0);
 	root.durable = 1;
 	child = submit_held(root, 1);

@@ -8,6 +8,7 @@ Suite *suite_unit_node_cascade(void);
 
 #define KEY_TTL_MS 60000
 #define MANY ((size_t)5 * DTSS_STEP_MAX)
+#define CHILDREN ((size_t)300) /* more than a page of a search */
 
 static struct dtss_answer answer;
 static struct dtss_submitter root;
@@ -86,6 +87,35 @@ static const char *ancestors_of(dtss_task_id id)
 {
 	ck_assert_int_eq(rig_ask_task(&r, DTSS_REQUEST_GET, id, &answer), 0);
 	return answer.u.task->spec->ancestors;
+}
+
+/* Returns the ID of the task's retry, or 0. */
+static uint64_t retry_of(dtss_task_id id)
+{
+	struct dtss_task_links links = { .size = sizeof links };
+
+	ck_assert_int_eq(rig_ask_task(&r, DTSS_REQUEST_GET, id, &answer), 0);
+	ck_assert_int_eq(dtss_node_answer_links(r.node, 0, &links), 0);
+	return links.retried_by.v;
+}
+
+static dtss_task_id retry_with(dtss_task_id id, uint32_t steps)
+{
+	const struct dtss_retry_change change = { sizeof change, .steps = steps };
+	struct dtss_request request = rig_request(DTSS_REQUEST_RETRY);
+
+	request.u.task = id;
+	request.change = steps != 0 ? &change : NULL;
+	ck_assert_msg(rig_ask(&r, &request, &answer) == 0, "%d: %s", answer.result, answer.problem.expected);
+	return answer.u.retry;
+}
+
+static void snooze(struct dtss_submitter attempt)
+{
+	struct dtss_outcome outcome = { 0 };
+
+	ck_assert_int_eq(dtss_outcome_set_control(&outcome, DTSS_CONTROL_SNOOZE, KEY_TTL_MS), 0);
+	ck_assert_int_eq(rig_finish(&r, attempt.fence, &outcome), 0);
 }
 
 /* Ends the attempt, and starts the child that it has submitted. */
@@ -178,15 +208,125 @@ START_TEST(a_retry_and_its_children_outlive_the_old_cancellation)
 }
 END_TEST
 
+/* In the second round, the descendants are left as by a crash in the middle of the retry. */
+START_TEST(a_retry_continues_the_descendants_that_no_job_submits_again)
+{
+	const dtss_task_id unwanted = submit(root, DTSS_SPEC_HELD);
+	struct dtss_submitter finished, ordinary, durable;
+	dtss_task_id of_finished, of_ordinary, of_durable, retry;
+
+	for (int i = 0; i < 3; i++)
+		(void)submit(root, 0);
+	snooze(root);
+	finished = take();
+	of_finished = submit(finished, DTSS_SPEC_HELD);
+	end(finished);
+	ordinary = take();
+	of_ordinary = submit(ordinary, DTSS_SPEC_HELD);
+	snooze(ordinary);
+	durable = take();
+	durable.step = "submit";
+	of_durable = submit(durable, DTSS_SPEC_HELD);
+	snooze(durable);
+	ck_assert_int_eq(cancel(unwanted), 0);
+	ck_assert_int_eq(cancel(root.task), 0);
+	if (_i) {
+		(void)retry_with(of_finished, 0);
+		(void)retry_with(ordinary.task, 0);
+	}
+	retry = retry_with(root.task, 0);
+	ck_assert_uint_eq(retry.v, of_durable.v + 5); /* Each of the four has one retry, before that of the root. */
+	ck_assert_uint_ne(retry_of(of_finished), 0);
+	ck_assert_uint_ne(retry_of(ordinary.task), 0);
+	ck_assert_uint_ne(retry_of(of_durable), 0);
+	ck_assert_uint_gt(retry_of(durable.task), retry_of(of_durable));
+	ck_assert_uint_eq(retry_of(of_ordinary), 0);
+	ck_assert_uint_eq(retry_of(unwanted), 0);
+	ck_assert_uint_eq(retry_with(root.task, 0).v, retry.v);
+}
+END_TEST
+
+START_TEST(each_of_many_children_is_retried_once)
+{
+	static struct dtss_task_spec specs[CHILDREN];
+	const struct dtss_task_query query = { sizeof query, .states = 1U << DTSS_TASK_CANCELLED };
+	const struct dtss_many many = { sizeof many, .verb = DTSS_REQUEST_RETRY, .query = &query };
+	struct dtss_request request = rig_request(DTSS_REQUEST_MANY);
+
+	for (size_t i = 0; i < CHILDREN; i++)
+		specs[i] = rig_spec("child");
+	ck_assert_int_eq(submit_many(root, specs, CHILDREN), 0);
+	ck_assert_int_eq(cancel(root.task), 0);
+	end(root);
+	if (_i) {
+		request.u.many = &many;
+		ck_assert_int_eq(rig_ask(&r, &request, &answer), 0);
+		ck_assert_uint_eq(answer.u.many->left, 0);
+	} else {
+		(void)retry_with(root.task, 0);
+	}
+	ck_assert_uint_eq(retry_of(root.task), 2 * (CHILDREN + 1));
+	ck_assert_uint_eq(snapshot_next_task(dtss_node_sched(r.node)), 2 * (CHILDREN + 1) + 1);
+}
+END_TEST
+
+START_TEST(a_job_that_has_started_over_leaves_its_old_children)
+{
+	const dtss_task_id old_child = submit(root, DTSS_SPEC_HELD);
+	dtss_task_id child;
+
+	ck_assert_int_eq(cancel(root.task), 0);
+	end(root);
+	(void)retry_with(root.task, DTSS_STEPS_REPEAT);
+	root = take();
+	root.durable = 1;
+	child = submit(root, DTSS_SPEC_HELD);
+	ck_assert_int_eq(cancel(root.task), 0);
+	end(root);
+	(void)retry_with(root.task, DTSS_STEPS_KEEP);
+	ck_assert_uint_ne(retry_of(child), 0);
+	ck_assert_uint_eq(retry_of(old_child), 0);
+}
+END_TEST
+
+START_TEST(a_retry_needs_the_right_to_retry_the_descendants)
+{
+	static const struct dtss_principal ann = { .size = sizeof ann, .name = "ann", .role = DTSS_ROLE_SUBMITTER };
+	const struct dtss_task_spec spec = rig_spec("ann's");
+	struct dtss_request request = rig_request(DTSS_REQUEST_SUBMIT);
+	dtss_task_id own, foreign;
+
+	end(root);
+	request.principal = &ann;
+	request.u.submit.specs = &spec;
+	request.u.submit.count = 1;
+	ck_assert_int_eq(rig_ask(&r, &request, &answer), 0);
+	root = take();
+	root.durable = 1;
+	request.submitter = root;
+	ck_assert_int_eq(rig_ask(&r, &request, &answer), 0);
+	own = answer.u.submit.ids[0];
+	foreign = submit(root, DTSS_SPEC_HELD);
+	ck_assert_int_eq(cancel(root.task), 0);
+	end(root);
+	request = rig_request(DTSS_REQUEST_RETRY);
+	request.principal = &ann;
+	request.u.task = root.task;
+	ck_assert_int_eq(rig_ask(&r, &request, &answer), DTSS_E_DENIED);
+	ck_assert_uint_eq(retry_of(root.task) + retry_of(own) + retry_of(foreign), 0);
+	(void)retry_with(foreign, 0);
+	ck_assert_int_eq(rig_ask(&r, &request, &answer), 0);
+	ck_assert_uint_ne(retry_of(own), 0);
+}
+END_TEST
+
 START_TEST(an_unfinished_job_reaches_the_end_of_a_long_chain)
 {
 	struct dtss_submitter link = pass_on(root);
 	const dtss_task_id middle = link.task;
-	struct dtss_outcome snooze = { 0 };
 
 	(void)submit(link, 0);
-	ck_assert_int_eq(dtss_outcome_set_control(&snooze, DTSS_CONTROL_SNOOZE, KEY_TTL_MS), 0);
-	ck_assert_int_eq(rig_finish(&r, link.fence, &snooze), 0);
+	snooze(link);
 	link = take();
 	for (int i = 0; i < 2 * DTSS_ANCESTORS_MAX; i++)
 		link = pass_on(link);
@@ -221,6 +361,10 @@ Suite *suite_unit_node_cascade(void)
 	tcase_add_loop_test(tcase, a_cancellation_is_acknowledged_after_its_sweep, 0, 2);
 	tcase_add_loop_test(tcase, cancelling_a_finished_job_cancels_what_remains, 0, 2);
 	tcase_add_test(tcase, a_retry_and_its_children_outlive_the_old_cancellation);
+	tcase_add_loop_test(tcase, a_retry_continues_the_descendants_that_no_job_submits_again, 0, 2);
+	tcase_add_loop_test(tcase, each_of_many_children_is_retried_once, 0, 2);
+	tcase_add_test(tcase, a_job_that_has_started_over_leaves_its_old_children);
+	tcase_add_test(tcase, a_retry_needs_the_right_to_retry_the_descendants);
 	tcase_add_test(tcase, an_unfinished_job_reaches_the_end_of_a_long_chain);
 	tcase_add_test(tcase, a_cascade_expires_with_the_keys);
 	suite_add_tcase(suite, tcase);
