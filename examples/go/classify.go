@@ -37,6 +37,9 @@ func (o *outcome) classify(f facts) {
 	case f.control == DecideSnooze:
 		release(circumstanceDelay)
 		o.delay, o.hasStored = f.delay, f.keepsRecord
+		if o.delay == 0 && !f.interrupted { // A snooze without a delay is an interruption.
+			o.delay = time.Millisecond
+		}
 	case f.control == controlSuspend:
 		release(circumstanceSuspended)
 	case f.control == DecideRetry:

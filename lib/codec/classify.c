@@ -50,7 +50,8 @@ static struct dtss_typed_outcome classify_end(const struct dtss_attempt_facts *f
 		o = classify_release(DTSS_CIRCUMSTANCE_DECLINED, f->message);
 	} else if (control == DTSS_CONTROL_SNOOZE) {
 		o = classify_release(DTSS_CIRCUMSTANCE_DELAY, f->message);
-		o.delay_ms = f->delay_ms;
+		o.delay_ms = f->delay_ms == 0 && !f->is_interrupted ? 1 :
+								      f->delay_ms; /* See outcome_is_interruption(). */
 		o.has_stored = f->keeps_record;
 	} else if (control == DTSS_CONTROL_SUSPEND) {
 		o = classify_release(DTSS_CIRCUMSTANCE_SUSPENDED, f->message);

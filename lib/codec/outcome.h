@@ -14,6 +14,11 @@ const char *outcome_unpack(const struct dtss_outcome *packed, struct dtss_typed_
 /* These two convert only the err field, for callers that keep an outcome in its packed form. */
 int32_t outcome_pack_err(const struct dtss_typed_outcome *o);
 uint32_t outcome_circumstance(int32_t packed_err);
+/*
+ * Returns 1 for a snooze without a delay, which is how a worker reports a handler that its shutdown has interrupted. A handler's
+ * own snooze lasts at least 1 ms.
+ */
+int outcome_is_interruption(uint32_t cause, int32_t packed_err);
 /* Returns the enum dtss_control of an outcome, and its delay unless ret_delay_ms is NULL. */
 uint32_t outcome_control(const struct dtss_typed_outcome *o, uint64_t *ret_delay_ms);
 /* Returns 1 if a duration before this unparsed detail would neither cut off its end nor hide a digest or a usage in it. */

@@ -302,6 +302,7 @@ static int release_step(struct exchange *x, struct parsed *in)
 {
 	const struct dtss_attempt_facts facts = { .control = DTSS_CONTROL_SNOOZE,
 						  .delay_ms = in->body.delay_ms,
+						  .is_interrupted = in->body.delay_ms == 0,
 						  .keeps_record = 1 };
 
 	return act(x, in, DTSS_REASON_RELEASED, (struct job_bytes){ 0 }, &facts);

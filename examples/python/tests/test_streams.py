@@ -190,3 +190,32 @@ def test_emit_stops_a_cancelled_job_in_a_thread_and_allows_its_cleanup(memory):
     job.cancel()
     assert values(stream)[-1] == "cancel"
     worker.join(30)
+
+
+@pytest.mark.parametrize("waits", [False, True], ids=["first run", "resumed"])
+def test_a_job_that_a_shutdown_interrupts_restarts_its_stream(place, on_file, waits):
+    place.write("app.py", f"""
+        import os, time
+        import dtss
+        q = dtss.open("jobs.db")
+
+        @q.task(durable=True)
+        def talk():
+            dtss.emit("begin")
+            if {waits}:
+                dtss.sleep(0.001)
+            is_first = not os.path.exists("started")
+            open("started", "w").close()
+            while is_first and not dtss.current().stopping:
+                time.sleep(0.01)
+            if is_first:
+                raise dtss.Stopped()
+            dtss.emit("end")
+    """)
+    place.run("talk.submit()")
+    worker = place.begin("-m", "dtss", "work", "app:q", "--stop-timeout=0.1")
+    place.until((place.path / "started").exists)
+    worker.terminate()
+    worker.communicate(timeout=60)
+    place.begin("-m", "dtss", "work", "app:q", "--until-idle").communicate(timeout=60)
+    assert values(on_file.job(1).stream(timeout=30)) == ["begin", "restart", "begin", "end"]

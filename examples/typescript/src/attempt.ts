@@ -244,7 +244,8 @@ export class Attempt {
       const error = this.steps ? await this.steps.fail(thrown) : thrown;
       if (error instanceof Suspended) return { verb: "suspend", body: {} };
       this.noteFailure(error);
-      if (error instanceof Snooze) return { verb: "release", body: { delay_ms: wholeMs(error.ms) } };
+      // A release without a delay would count as an interruption.
+      if (error instanceof Snooze) return { verb: "release", body: { delay_ms: Math.max(1, wholeMs(error.ms)) } };
       return this.stopReason === "shutdown" ? { verb: "release", body: {} } : failure(error, this.mask(inspect(error)), advice);
     }
   }

@@ -327,6 +327,11 @@ uint32_t outcome_circumstance(int32_t packed_err)
 	return DTSS_CIRCUMSTANCE_NONE;
 }
 
+int outcome_is_interruption(uint32_t cause, int32_t packed_err)
+{
+	return cause == DTSS_CAUSE_RELEASED && (packed_err & ~PACKED_STORED) == PACKED_DELAY;
+}
+
 const char *outcome_unpack(const struct dtss_outcome *packed, struct dtss_typed_outcome *ret, char *text)
 {
 	*ret = (struct dtss_typed_outcome){ .size = sizeof *ret,

@@ -15,7 +15,8 @@
  *      attempt 2: the latest run; each further run overwrites this record
  *
  * An attempt continues the one before it exactly if that one has DTSS_CIRCUMSTANCE_CONTINUED, which every view of the task shows.
- * Only a snooze or a suspension is continued. After any other outcome, the old worker may still be writing.
+ * Only a snooze or a suspension is continued. After any other outcome, the old worker may still be writing. After an
+ * interruption, the job starts over, which the readers of its values must learn.
  */
 
 #define STREAMS_RELEASE 10
@@ -38,6 +39,11 @@ static int streams_has_paused_with_data(const struct attempt *a)
 		return 0;
 	return o.has_stored || o.circumstance == DTSS_CIRCUMSTANCE_SUSPENDED ||
 	       o.circumstance == DTSS_CIRCUMSTANCE_CONTINUED;
+}
+
+static int streams_was_interrupted(const struct attempt *a)
+{
+	return outcome_is_interruption(a->cause, a->packed_err);
 }
 
 /* Each check of a sensor or a condition has a log of its own, and so has each run of a command. */
@@ -72,7 +78,8 @@ int streams_allow_overwrite(const struct task *t)
 	if (!snooze_was_last(t))
 		return 0;
 	if (streams_is_continuation(t, t->attempt_count - 1u))
-		return !task_kin(t)->links.streams.keeps_attempt;
+		return !task_kin(t)->links.streams.keeps_attempt &&
+		       !streams_was_interrupted(&t->tries->at[t->attempt_count - 1]);
 	return !streams_has_paused_with_data(&t->tries->at[t->attempt_count - 1]);
 }
 
@@ -89,7 +96,9 @@ void streams_note_last_run(struct task *t)
 
 void streams_grant(struct dtss_sched *s, struct task *t)
 {
-	static const struct dtss_typed_outcome snooze = { .circumstance = DTSS_CIRCUMSTANCE_DELAY, .has_stored = 1 };
+	static const struct dtss_typed_outcome snooze = { .circumstance = DTSS_CIRCUMSTANCE_DELAY,
+							  .delay_ms = 1,
+							  .has_stored = 1 };
 	const uint32_t index = t->attempt_count - 2u;
 	struct attempt *before;
 	int continues;
@@ -101,8 +110,8 @@ void streams_grant(struct dtss_sched *s, struct task *t)
 	before = &t->tries->at[index];
 	if (!streams_has_paused_with_data(before))
 		return;
-	continues = continues && !streams_is_continuation(t, index) && streams_can_continue(t) &&
-		    streams_gate_is_open(s);
+	continues = continues && !streams_was_interrupted(before) && !streams_is_continuation(t, index) &&
+		    streams_can_continue(t) && streams_gate_is_open(s);
 	if (continues == streams_is_continuation(t, index + 1))
 		return;
 	if (continues)

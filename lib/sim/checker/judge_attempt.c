@@ -251,6 +251,14 @@ static int attempt_is_continued(const struct judge_fence *f)
 	return outcome.circumstance == DTSS_CIRCUMSTANCE_CONTINUED;
 }
 
+static int attempt_has_delay(const struct dtss_outcome *o)
+{
+	uint64_t delay_ms = 0;
+
+	(void)dtss_outcome_control(o, &delay_ms);
+	return delay_ms > 0;
+}
+
 /* Where the task goes. */
 static uint32_t attempt_decide(struct sim *s, struct judge_task *t, const struct dtss_outcome *o, int given_back)
 {
@@ -277,7 +285,10 @@ static uint32_t attempt_decide(struct sim *s, struct judge_task *t, const struct
 		return attempt_failed(s, t, o);
 	if (attempt_chosen(t, o) == DTSS_CONTROL_SNOOZE) { /* S11: it counts nowhere. */
 		t->snoozed = 1;
-		t->replaceable = !(o->err & JUDGE_STORED) || attempt_is_continued(judge_fence(s, t->anchor));
+		if (attempt_is_continued(judge_fence(s, t->anchor)))
+			t->replaceable = attempt_has_delay(o); /* Without one, it was interrupted. */
+		else
+			t->replaceable = !(o->err & JUDGE_STORED);
 		SOMETIMES(s, t->replaceable ? SIM_PROBE_SNOOZE_REPLACED : SIM_PROBE_SNOOZE_KEPT);
 		return DTSS_TASK_DELAYED;
 	}

@@ -32,6 +32,8 @@ static const struct {
 	{ { CONTROL(FATAL), OUTAGE }, CAUSE(EXIT), WITH(PERMANENT), 1, 0 },
 	{ { .exit_code = 3, CONTROL(RETRY), .delay_ms = 7 }, CAUSE(EXIT), WITH(DELAY), 3, 7 },
 	{ { .exit_code = 3, CONTROL(SNOOZE), .delay_ms = 7 }, CAUSE(RELEASED), WITH(DELAY), 0, 7 },
+	{ { CONTROL(SNOOZE) }, CAUSE(RELEASED), WITH(DELAY), 0, 1 },
+	{ { CONTROL(SNOOZE), .is_interrupted = 1 }, CAUSE(RELEASED), WITH(DELAY), 0, 0 },
 	{ { .exit_code = 3, CONTROL(FATAL), .is_declined = 1 }, CAUSE(RELEASED), WITH(DECLINED), 0, 0 },
 	{ { .is_interrupted = 1 }, CAUSE(RELEASED), WITH(DELAY), 0, 0 },
 	{ { .exit_code = 3, OUTAGE, .is_permanent = 1, .is_interrupted = 1 }, CAUSE(RELEASED), WITH(DELAY), 0, 0 },

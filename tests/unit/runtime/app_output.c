@@ -247,7 +247,8 @@ START_TEST(a_small_store_drops_the_log_but_keeps_the_failure)
 	start(log_too_much, 1, APP_OPTIONS(.store_bytes_max = 1 << 20));
 	id = app_add("job", "", NULL);
 	RETURNS(dtss_app_wait(app, id, APP_WAIT_MS), DTSS_E_FAILED, "");
-	(void)snprintf(wanted, sizeof wanted, "%0400d", 0);
+	(void)snprintf(wanted, sizeof wanted,
+		       "[dtss: log text of this job was dropped; see dropped_logs in dtss_warnings(7)]\n%0400d", 0);
 	ck_assert_str_eq(log_of(id), wanted);
 	CONTAINS(app_logged(), "could not be stored (store_full)");
 }

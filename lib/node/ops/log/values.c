@@ -279,6 +279,8 @@ static int values_was_aborted(const struct dtss_attempt_view *attempt)
 {
 	const struct dtss_outcome *outcome = &attempt->outcome;
 
+	if (outcome_is_interruption(outcome->cause, outcome->err))
+		return 1;
 	return !outcome_is_pause(outcome->cause, outcome_circumstance(outcome->err)) &&
 	       !outcome_is_unstarted(outcome->cause, attempt->started_ns);
 }

@@ -76,9 +76,9 @@ def repeated_requests_store_once_across_a_restart():
 @scenario
 def an_error_follows_the_log_of_all_runs():
     server, task, lease = start()
-    lease.post("release", log="first")
+    lease.post("release", delay_ms=1, log="first")
     for _ in range(3):
-        Lease(server).post("release", log="again")
+        Lease(server).post("release", delay_ms=1, log="again")
     lease = Lease(server)
     lease.post("log", log="stored", offset=0)
     lease.post("fail", log="last", error="broken", retry_after_ms=0)

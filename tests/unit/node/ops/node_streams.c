@@ -140,8 +140,10 @@ static void end_with(struct dtss_typed_outcome typed)
 
 static void snooze(void)
 {
-	end_with((struct dtss_typed_outcome){
-		.cause = DTSS_CAUSE_RELEASED, .circumstance = DTSS_CIRCUMSTANCE_DELAY, .has_stored = 1 });
+	end_with((struct dtss_typed_outcome){ .cause = DTSS_CAUSE_RELEASED,
+					      .circumstance = DTSS_CIRCUMSTANCE_DELAY,
+					      .delay_ms = 1,
+					      .has_stored = 1 });
 }
 
 static void resume(void)

@@ -14,9 +14,12 @@ Suite *suite_unit_node_values(void);
 static const struct dtss_typed_outcome success = { .cause = DTSS_CAUSE_EXIT };
 static const struct dtss_typed_outcome failure = { .cause = DTSS_CAUSE_EXIT, .exit_code = 1 };
 static const struct dtss_typed_outcome release = { .cause = DTSS_CAUSE_RELEASED };
-static const struct dtss_typed_outcome snooze = { .cause = DTSS_CAUSE_RELEASED,
-						  .circumstance = DTSS_CIRCUMSTANCE_DELAY,
-						  .has_stored = 1 };
+static const struct dtss_typed_outcome snooze = {
+	.cause = DTSS_CAUSE_RELEASED, .circumstance = DTSS_CIRCUMSTANCE_DELAY, .delay_ms = 1, .has_stored = 1
+};
+static const struct dtss_typed_outcome interruption = { .cause = DTSS_CAUSE_RELEASED,
+							.circumstance = DTSS_CIRCUMSTANCE_DELAY,
+							.has_stored = 1 };
 
 static struct rig r;
 static struct dtss_answer answer;
@@ -155,7 +158,7 @@ static void tear_down(void)
 	rig_close(&r);
 }
 
-/* Each letter is a run: the capital ones emit its number. They fail, snooze or are released. */
+/* Each letter is a run: the capital ones emit its number. They fail, snooze, are released or are interrupted. */
 static const struct {
 	const char *runs, *expected;
 } histories[] = {
@@ -169,6 +172,9 @@ static const struct {
 	{ "SR", "0\n1\nR9\nE" },
 	{ "Srf", "0\nR9\nE" },
 	{ "FSS", "0\nR1\n2\n9\nE" },
+	{ "I", "0\nR9\nE" },
+	{ "SIS", "0\n1\nR2\n9\nE" },
+	{ "SiI", "0\nR2\nR9\nE" },
 };
 
 START_TEST(an_early_reader_and_a_late_one_see_the_same)
@@ -179,11 +185,13 @@ START_TEST(an_early_reader_and_a_late_one_see_the_same)
 		follow();
 		start_run();
 		follow();
-		if (strchr("FSR", *run) != NULL)
+		if (strchr("FSRI", *run) != NULL)
 			emit(line);
 		follow();
 		if (strchr("Ff", *run) != NULL)
 			end_run(failure);
+		else if (strchr("Ii", *run) != NULL)
+			end_run(interruption);
 		else
 			end_run(strchr("Ss", *run) != NULL ? snooze : release);
 	}
