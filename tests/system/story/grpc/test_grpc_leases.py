@@ -493,7 +493,8 @@ def a_lease_belongs_to_its_token():
 @scenario
 def a_reader_gets_no_log_and_no_values():
     server = Server(token="root-secret-of-some-length")
-    reader, operator = (server.call("/tokens", {"name": role, "role": role})["token"] for role in ("reader", "operator"))
+    reader, operator = (server.call("/tokens", {"name": role, "role": role})["token"]
+                        for role in ("reader", "operator"))
     task, lease = submit(server), one(server)
     act(server, lease, "log", log="private line", offset=0)
     act(server, lease, "log", values=["private value"], offset=0)

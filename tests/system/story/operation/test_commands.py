@@ -64,15 +64,16 @@ def a_late_follower_neither_stalls_nor_disturbs_run(site: Installation) -> None:
 
 @scenario
 def a_follower_accounts_for_every_byte_across_gaps(site: Installation) -> None:
-    """Each burst is longer than the output that is kept, so the follower has to skip a gap each time."""
-    site.run("dtss submit --output-max 1K -- sh -c 'for i in 1 2 3; do seq ${i}0000; "
+    """Each burst is longer than the output that is kept, and the follower starts after the first, so it has a gap."""
+    site.run("dtss submit --output-max 1K -- sh -c 'for i in 1 2 3; do seq ${i}00000; "
              "until [ -e go$i ]; do sleep 0.02; done; done'")
+    site.until('[ "$(dtss logs --tail 1 1)" = 100000 ]')
     follower = site.start("dtss logs -f 1 >out 2>err")
     for burst in "123":
-        until(lambda: read("out").endswith(f"\n{burst}0000\n"), f"the end of burst {burst}")
+        until(lambda: read("out").endswith(f"\n{burst}00000\n"), f"the end of burst {burst}")
         Path("go" + burst).touch()
     require(follower.wait() == 1 and "standard output is incomplete" in read("err"), read("err"))
-    written = site.run("seq 10000; seq 20000; seq 30000").stdout
+    written = site.run("seq 100000; seq 200000; seq 300000").stdout
     parts = re.split(r"\n\[dtss: (\d+) bytes are left out here\]\n", read("out"))
     for text, gap in zip(parts[::2], parts[1::2] + ["0"]):
         require(written.startswith(text), f"unexpected output: {text[:100]}")

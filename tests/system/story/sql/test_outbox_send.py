@@ -25,7 +25,8 @@ READER = """if True:
     job = reader.options(key="job").submit()
     print(job.id, flush=True)
     if sys.argv[2:]:
-        q.work(until_idle=True)
+        while job.state != "succeeded":  # The worker is idle whenever the job waits for a row that was held up.
+            q.work(until_idle=True)
         print(json.dumps(job.result()))
 """
 

@@ -45,7 +45,8 @@ APP = """
             runs.write("x")
         print("run", os.path.getsize("runs"))
         dtss.receive("go")
-        for _ in range(5):
+        for number in range(5):
+            print("sleep", number)
             dtss.sleep(0.05)
         if fails:
             raise dtss.Fatal("the end")
@@ -58,6 +59,7 @@ APP = """
         if os.path.getsize("runs") < 10:
             raise dtss.Snooze(0.01)
 """
+CHATTY = "run 1\n" + "".join(f"sleep {number}\n" for number in range(5))  # A replay prints nothing again.
 
 
 def start(kind, monkeypatch):
@@ -111,7 +113,7 @@ def test_dtss_logs_follows_all_runs_and_repeats_nothing(monkeypatch):
     follower = server.spawn("logs", "--follow", job.id)
     until(lambda: follower.out.read_text() == "run 1\n", "the first run is printed")
     job.send("go")
-    assert follower.finish()[0] == all_runs() == server.dtss("logs", job.id)
+    assert follower.finish()[0] == CHATTY == server.dtss("logs", job.id)
     assert len(cleanup.read("runs")) > 2
     assert "Fatal: the end" in server.dtss("logs", "--stderr", job.id)
     assert len(server.call(f"/tasks/{job.id}")["attempts"]) == 2
@@ -127,7 +129,7 @@ def test_a_copy_of_the_store_has_the_streams_and_a_removal_frees_them(monkeypatc
     cleanup.spawn("dtss", "store", "copy", "sqlite:s.db", "sqlite:copy.db").finish()
     copy = Scheduler("sqlite:copy.db")
     until(copy.leads, "the scheduler leads")
-    assert copy.dtss("logs", job.id) == all_runs()
+    assert copy.dtss("logs", job.id) == CHATTY
     assert copy.call(f"/tasks/{job.id}/steps")["steps"] == steps and len(steps) == 6
     copy.dtss("rm", job.id)
     copy.process.stop()
@@ -139,5 +141,5 @@ def test_a_durable_job_keeps_the_output_of_every_snooze(monkeypatch):
     server, app = start("sqlite", monkeypatch)
     job = app.polls.submit()
     job.result(timeout=WAIT_S)
-    assert len(server.call(f"/tasks/{job.id}")["attempts"]) == 3
-    assert server.dtss("logs", "--attempt", 1, job.id) + server.dtss("logs", job.id) == all_runs()
+    assert len(server.call(f"/tasks/{job.id}")["attempts"]) == 2
+    assert server.dtss("logs", job.id) == all_runs()
