@@ -309,6 +309,14 @@ static void replied_verb(struct sim *s, const struct sim_call *call, const struc
 						       SIM_PROBE_RELEASE_REFUSED);
 }
 
+/* Returns 1 for the line that takes the place of a log that a bounded store has dropped. */
+static int replied_notice(const struct dtss_answer *a)
+{
+	static const char notice[] = "[dtss: log text of this job was dropped; see dropped_logs in dtss_warnings(7)]\n";
+
+	return a->u.log.offset == 0 && a->u.log.len < sizeof notice && memcmp(a->u.log.data, notice, a->u.log.len) == 0;
+}
+
 static void replied_log(struct sim *s, const struct sim_call *call, const struct dtss_answer *a,
 			const struct judge_asked *asked)
 {
@@ -327,6 +335,8 @@ static void replied_log(struct sim *s, const struct sim_call *call, const struct
 		return;
 	}
 	if (a->result != 0 || !a->u.log.len)
+		return;
+	if (draw_is_bounded(s) && replied_notice(a))
 		return;
 	for (i = 1; i < a->u.log.len; i++)
 		if (bytes[i] != (uint8_t)(bytes[0] + i))

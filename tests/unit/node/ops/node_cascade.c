@@ -208,6 +208,28 @@ START_TEST(a_retry_and_its_children_outlive_the_old_cancellation)
 }
 END_TEST
 
+/* The job shows that it is durable only while it stops, by which time it has been retried. */
+START_TEST(a_late_step_of_a_cancelled_job_does_not_cancel_the_children_of_its_retry)
+{
+	const struct dtss_step_record record = { sizeof record, .name = "late", .kind = DTSS_STEP_ERROR };
+	struct dtss_request append = rig_request(DTSS_REQUEST_LOG_APPEND);
+	struct dtss_submitter retry;
+	uint8_t data[100];
+
+	ck_assert_int_eq(cancel(root.task), 0);
+	(void)retry_with(root.task, 0);
+	append.u.log_append.task = root.task;
+	append.u.log_append.chunk =
+		(struct dtss_log_chunk){ .fence = root.fence, .stream = DTSS_LOG_STEPS, .data = data };
+	append.u.log_append.chunk.len = dtss_step_record_encode(&record, data, sizeof data);
+	ck_assert_int_eq(rig_ask(&r, &append, &answer), 0);
+	end(root);
+	retry = take();
+	retry.durable = 1;
+	ck_assert_uint_eq(reason_of(submit(retry, DTSS_SPEC_HELD)), DTSS_REASON_HELD);
+}
+END_TEST
+
 /* In the second round, the descendants are left as by a crash in the middle of the retry. */
 START_TEST(a_retry_continues_the_descendants_that_no_job_submits_again)
 {
@@ -361,6 +383,7 @@ Suite *suite_unit_node_cascade(void)
 	tcase_add_loop_test(tcase, a_cancellation_is_acknowledged_after_its_sweep, 0, 2);
 	tcase_add_loop_test(tcase, cancelling_a_finished_job_cancels_what_remains, 0, 2);
 	tcase_add_test(tcase, a_retry_and_its_children_outlive_the_old_cancellation);
+	tcase_add_test(tcase, a_late_step_of_a_cancelled_job_does_not_cancel_the_children_of_its_retry);
 	tcase_add_loop_test(tcase, a_retry_continues_the_descendants_that_no_job_submits_again, 0, 2);
 	tcase_add_loop_test(tcase, each_of_many_children_is_retried_once, 0, 2);
 	tcase_add_test(tcase, a_job_that_has_started_over_leaves_its_old_children);
