@@ -56,6 +56,7 @@ def test_the_page_has_the_history_and_sends_the_awaited_message(page, new_cluste
 
 
 def test_a_reader_cannot_send_and_sees_no_values(page, new_cluster):
+    page.allow(r"/tail\?.* 403")  # A reader may not read the log of a function job.
     cluster = new_cluster(agents=(), tokens=True)
     job = start_waiting_job(cluster)
     page.sign_in(cluster, cluster.token("viewer", "reader"))

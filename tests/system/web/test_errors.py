@@ -262,6 +262,7 @@ def test_the_role_decides_what_can_be_edited(page, new_cluster, role):
     page.open(cluster, f"#/tasks/{job}")
     page.find(".why h2", "OSError: full")
     if role == "reader":
+        page.allow(r"/tail\?.* 403")  # A reader may not read the log of a function job.
         assert not page.all("button", "Edit") and "üü" not in page.text("main")
         return
     page.find("[aria-label=Arguments]", '"to": "ann"')

@@ -71,7 +71,8 @@ def main() -> None:
         terminal.expect_no_stored_warning()
         terminal.expect("npx tsc --strict --skipLibCheck --module node16 readme.mts durable.mts && node readme.mjs",
                         "hello, world\n")
-        terminal.expect("NO_COLOR=1 node durable.mjs", "{ draft: 'REPORT' }\npublished REPORT\ntobe speaking 2 words\n")
+        terminal.expect("NO_COLOR=1 node durable.mjs",
+                        "{ draft: 'REPORT' }\npublished REPORT\ntobe speaking 2 words\n\n")
         for worker in WORKERS:
             check_worker(terminal, *worker)
 
