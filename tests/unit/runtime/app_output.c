@@ -141,8 +141,14 @@ static int log_and_snooze(struct dtss_job *job, void *ctx)
 START_TEST(a_job_logs_and_snoozes_5000_times)
 {
 	const dtss_task_id id = run(log_and_snooze, "job", NULL);
-	const char *text = final_log_of(id);
+	const char *text;
 
+	/* On a busy machine, the runs take longer than one wait. */
+	for (int seen = -1; seen < runs && runs <= SNOOZES;) {
+		seen = runs;
+		(void)dtss_app_wait(app, id, APP_WAIT_MS);
+	}
+	text = final_log_of(id);
 	ck_assert_uint_eq(strlen(text), (SNOOZES + 1) * strlen("0001\n"));
 	for (long number = 1; number <= SNOOZES + 1; number++, text += strlen("0001\n"))
 		if (strtol(text, NULL, 10) != number)
