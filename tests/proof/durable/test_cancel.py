@@ -107,16 +107,25 @@ class Trial:
             path = "/outboxes/rows/" + ref.removeprefix("row-")
             until(lambda: self.call(path)[1]["task_id"], lambda: self.call(path))
 
-    def check(self, n):
-        """Return the pipeline's jobs."""
-        until(lambda: all(job["state"] == "succeeded" for job in self.jobs(n) if job["name"] == "audit"),
-              lambda: self.jobs(n))
-        assert self.active(n) == []
-        jobs = [self.call(f"/tasks/{job['id']}")[1] for job in self.jobs(n)]
+    def all_jobs(self):
+        jobs = []
+        while page := self.call("/tasks?limit=1000" + (f"&after={jobs[-1]['id']}" if jobs else ""))[1]["tasks"]:
+            jobs += page
+        return jobs
+
+    def check(self):
+        """Return the jobs of all pipelines."""
+        until(lambda: all(job["state"] == "succeeded" for job in self.all_jobs() if job["name"] == "audit"),
+              "the detached jobs succeed")
+        jobs = [self.call(f"/tasks/{job['id']}")[1] for job in self.all_jobs()]
         for job in jobs:
+            assert job["state"] not in UNFINISHED and not job.get("stopping"), job
+            n = int(job["labels"]["pipeline"])
             for attempt in job.get("attempts", []) if job["name"] != "audit" else []:
+                # A first attempt may have been prefetched, and then counts as granted when its start is reported.
+                limit_ns = (self.carried_out_ns if attempt["attempt"] == 1 else self.cancelled_ns)[n]
                 granted = datetime.fromisoformat(attempt["granted_at"].replace("Z", "+00:00"))
-                assert granted.timestamp() * 1e9 <= self.cancelled_ns[n], job
+                assert granted.timestamp() * 1e9 <= limit_ns, job
         return jobs
 
 
@@ -128,7 +137,7 @@ def test_no_attached_job_starts_after_a_cancellation(kind, tmp_path):
         trial = Trial(site)
         trial.run()
         trial.await_rows()
-        jobs = [job for n in range(PIPELINES) for job in trial.check(n)]
+        jobs = trial.check()
         assert [(n, job) for n, job, ns in trial.effects("start") if ns > trial.carried_out_ns[n]] == []
         audits = {job["id"] for job in jobs if job["name"] == "audit"}
         assert {int(job) for _, job, _ in trial.effects("audit")} == audits != set()
