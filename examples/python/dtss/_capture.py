@@ -140,7 +140,7 @@ def _call_for(attempt: Attempt, function: Callable[..., Any], /, *args: Any, **k
 
 
 def _wrap_pools() -> None:
-    """A pool may serve several jobs, so each call belongs to its submitter, whoever has started the thread."""
+    """A pool may serve several jobs, so each call belongs to its submitter, not to the thread's creator."""
     from concurrent.futures import ThreadPoolExecutor
     original = ThreadPoolExecutor.submit
 

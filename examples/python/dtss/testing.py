@@ -114,7 +114,7 @@ class Inline(InlineHub):
         self._cancel_tree(self._run(id))
 
     def _owner(self, parent: Optional[Run], submitter: Any) -> Optional[Run]:
-        """The job of an outbox row belongs to the job that wrote the row, whoever causes it to be read."""
+        """The job of an outbox row belongs to the job that wrote the row, not to the one that triggers the read."""
         writer: Optional[Run] = vars(self._row_writer).pop("now", super()._owner(parent, submitter))
         return writer
 

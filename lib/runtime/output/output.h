@@ -10,7 +10,7 @@
  *      hub_write() ──► mask ──► pending ══ swap ══► sending ──► LOG_APPEND, one at a time for each stream
  *               with hub.outputs.lock                   with hub.lock
  *
- * A writer never takes hub.lock, which is held while the node connects. Whoever needs both locks takes hub.lock first.
+ * A writer never takes hub.lock, which is held while the node connects. To hold both locks, take hub.lock first.
  */
 
 /* ---- mask.c ---- */
